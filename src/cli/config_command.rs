@@ -36,7 +36,8 @@ pub(crate) enum ConfigCommand {
 /// Flags of `turnstile config check`.
 #[derive(Debug, Args)]
 pub(crate) struct CheckArgs {
-    /// Do not read the access file and the files for TLS, which may exist only where the node runs
+    /// Skip the access file, the checkpoint and the files for TLS, which may exist only where the
+    /// node runs
     #[arg(long)]
     no_files: bool,
     #[command(flatten)]
@@ -101,13 +102,19 @@ pub(crate) fn run(command: ConfigCommand) -> Result<(), ConfigError> {
 }
 
 /// Reads the files that a node would read when it starts.
-fn problems_of_files(Values { security, node, .. }: &Values) -> Vec<SettingsProblem> {
+fn problems_of_files(values: &Values) -> Vec<SettingsProblem> {
+    let Values { security, node, .. } = values;
     let access = security.access_file.as_ref().and_then(|path| Access::from_file(path).err());
     let tls = match node.cluster.as_ref().and_then(|cluster| cluster.tls.as_ref()) {
         Some(peers) => peers.load().err(),
         None => security.tls.as_ref().and_then(|files| TlsServer::new(files, None).err()),
     };
-    access.into_iter().chain(tls).map(SettingsProblem::from).collect()
+    access
+        .into_iter()
+        .chain(tls)
+        .map(SettingsProblem::from)
+        .chain(values.problem_of_checkpoint())
+        .collect()
 }
 
 fn table(loaded: &Loaded) -> String {

@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::consensus::snapshot_codec;
 use crate::engine::grant::{ClusterId, NodeId};
 use crate::engine::ledger::{FileReport, Import, LedgerSnapshot};
 use crate::kubernetes::{Kubernetes, MAX_SECRET_BYTES};
@@ -20,6 +21,9 @@ use crate::spelling::FileBound;
 
 /// It has room for a million connections with few charges each.
 const FILE_BOUND: FileBound = FileBound { kind: "a checkpoint", mebibytes: 16 };
+
+/// The key of the checkpoint in its Secret.
+const SECRET_KEY: &str = "checkpoint.jsonl.gz";
 
 /// Ends a cycle of symbolic links. Reading then fails with the system's error.
 const MAX_LINKS: usize = 40;
@@ -65,6 +69,44 @@ pub struct Encoded {
     pub left_out_for: Duration,
 }
 
+/// The content of a checkpoint.
+#[derive(Debug)]
+pub struct Decoded {
+    pub label: Label,
+    /// The export, which every release can import.
+    pub parts: Vec<Import>,
+    /// The same state as a data directory has it, or a part of it. `None` if another release or an
+    /// editor has written the checkpoint.
+    pub snapshot: Option<Box<LedgerSnapshot>>,
+}
+
+/// Encodes a snapshot as chunks, each with its length before it.
+pub fn encode_snapshot(snapshot: LedgerSnapshot) -> impl Iterator<Item = io::Result<Vec<u8>>> {
+    snapshot_codec::encode(snapshot).map(|chunk| {
+        let chunk = chunk.map_err(io::Error::other)?;
+        let length = u32::try_from(chunk.len()).map_err(io::Error::other)?;
+        Ok([length.to_le_bytes().as_slice(), &chunk].concat())
+    })
+}
+
+/// Reverses [`encode_snapshot`].
+///
+/// # Errors
+/// If the bytes are damaged, or of a newer release.
+pub fn decode_snapshot(mut bytes: &[u8]) -> io::Result<LedgerSnapshot> {
+    let mut snapshot = LedgerSnapshot::default();
+    loop {
+        let (length, rest) = bytes.split_first_chunk().ok_or(io::ErrorKind::UnexpectedEof)?;
+        let length = usize::try_from(u32::from_le_bytes(*length)).map_err(io::Error::other)?;
+        let (chunk, rest) = rest.split_at_checked(length).ok_or(io::ErrorKind::UnexpectedEof)?;
+        snapshot_codec::add(&mut snapshot, chunk).map_err(io::Error::other)?;
+        if rest.is_empty() {
+            return Ok(snapshot);
+        }
+        bytes = rest;
+    }
+}
+
 /// Converts between a ledger and the bytes of a checkpoint. Its methods may compute for seconds.
 pub trait CheckpointFormat: fmt::Debug + Send + Sync {
     /// Encodes what fits into `max_bytes`, without the charges of windows below `min_window`.
@@ -83,10 +125,10 @@ pub trait CheckpointFormat: fmt::Debug + Send + Sync {
     ///
     /// # Errors
     /// If it is damaged or of a newer release, with the reason for people.
-    fn decode(&self, bytes: &[u8]) -> Result<(Label, Vec<Import>), String>;
+    fn decode(&self, bytes: &[u8]) -> Result<Decoded, String>;
 
-    /// The entries of the node's settings file, if it has any.
-    fn declaration(&self, node: NodeId) -> Option<FileReport>;
+    /// The entries of the node's settings file.
+    fn declaration(&self, node: NodeId) -> FileReport;
 }
 
 /// How a node keeps checkpoints.
@@ -115,7 +157,9 @@ impl Store {
     pub(crate) async fn read(&self) -> Result<Option<Vec<u8>>, String> {
         let bytes = match self {
             Self::File(path) => on_disk(path, read_file).await?,
-            Self::Secret(name, kubernetes) => Box::pin(kubernetes.read_secret(name)).await?,
+            Self::Secret(name, kubernetes) => {
+                Box::pin(kubernetes.read_secret(name, SECRET_KEY)).await?
+            }
         };
         Ok(bytes)
     }
@@ -125,7 +169,7 @@ impl Store {
         match self {
             Self::File(path) => on_disk(path, move |path| swap_file(path, former, &bytes)).await,
             Self::Secret(name, kubernetes) => {
-                Box::pin(kubernetes.swap_secret(name, former.as_deref(), bytes)).await
+                Box::pin(kubernetes.swap_secret(name, SECRET_KEY, former.as_deref(), bytes)).await
             }
         }
     }
@@ -167,6 +211,11 @@ fn swap_file(path: &Path, former: Option<Vec<u8>>, bytes: &[u8]) -> io::Result<(
     if read_file(path)? != former {
         return Err(io::Error::other("it has changed meanwhile"));
     }
+    replace_file(path, bytes)
+}
+
+/// Replaces a file in one step, by one that only its owner can read. Blocks on the disk.
+pub(crate) fn replace_file(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let beside = write_beside(path, bytes)?;
     fs::rename(&beside, path).inspect_err(|_| drop(fs::remove_file(&beside)))?;
     let directory = path.parent().filter(|it| !it.as_os_str().is_empty());
@@ -174,7 +223,10 @@ fn swap_file(path: &Path, former: Option<Vec<u8>>, bytes: &[u8]) -> io::Result<(
 }
 
 /// Checks that a node can read and replace this file. Blocks on the disk.
-pub(crate) fn check_file(path: &Path) -> io::Result<()> {
+///
+/// # Errors
+/// With the reason of the system.
+pub fn check_file(path: &Path) -> io::Result<()> {
     let path = &target_of(path);
     if path.as_os_str().as_encoded_bytes().ends_with(b"/") {
         return Err(io::ErrorKind::IsADirectory.into());

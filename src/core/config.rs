@@ -47,10 +47,14 @@ pub struct ClusterConfig {
     pub nameserver: Option<SocketAddr>,
     /// How many nodes without a log must see each other before they found a cluster. It must be
     /// more than half of the nodes that may ever start together, or two clusters could be founded.
-    /// The safe value is the number of all nodes.
+    /// The safe value is the number of all nodes. With `kubernetes`, nodes that heal choose their
+    /// founder by the Lease, so 1 is safe, and they never wait for more pods than exist.
     pub expect: NonZeroUsize,
     /// How the nodes recognise each other. By default, all that reach `listen` can act as a node.
     pub tls: Option<PeerTls>,
+    /// The setting `peer_key_dir`. It needs `kubernetes`.
+    #[doc(hidden)]
+    pub peer_key_dir: Option<PathBuf>,
     /// Whether a cluster that has lost its majority is replaced without an operator. The DNS records
     /// of `peers` then decide which nodes exist, so all entries must be names. `None`, the default,
     /// heals if they are or come from Kubernetes, and [`NodeConfig::expected_node`] is not set.
@@ -99,6 +103,7 @@ impl ClusterConfig {
             nameserver: None,
             expect,
             tls: None,
+            peer_key_dir: None,
             heal: None,
             heal_delay: DEFAULT_DELAY,
         }

@@ -2,6 +2,7 @@
 
 mod continuity;
 mod joining;
+mod peer_key;
 mod run;
 mod runs;
 mod start_error;

@@ -5,12 +5,13 @@ use std::io::{Read as _, Write as _};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
+use flate2::bufread::GzDecoder;
 use flate2::read::MultiGzDecoder;
 use flate2::write::GzEncoder;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::support::{RunningNode, run};
-use crate::support::{memory_node, temporary_directory, wait_until};
+use crate::support::{memory_node, temporary_directory, turnstile, wait_until};
 
 const DAILY: &str = "test/daily --limit 10/1d";
 
@@ -115,11 +116,17 @@ fn the_time_without_a_node_counts() {
     let saved_at = header(&checkpoint)["checkpoint"]["savedAtMillis"].as_u64().unwrap();
     let earlier =
         text(&checkpoint).replace(&saved_at.to_string(), &(saved_at - 7_200_000).to_string());
-    fs::write(&checkpoint, compressed(&earlier)).unwrap();
-
-    let second = start(&checkpoint, HOLD);
-    let requests = ["test/hour --limit 1/1h", "test/timed --limit 1/1h", "test/day --limit 1/1d"];
-    assert_eq!(requests.map(|request| is_granted(&second, request)), [true, true, false]);
+    let bytes = fs::read(&checkpoint).unwrap();
+    let mut after_header = bytes.as_slice();
+    GzDecoder::new(&mut after_header).read_to_end(&mut Vec::new()).unwrap();
+    let header = compressed(earlier.split_inclusive('\n').next().unwrap());
+    for with_and_without_snapshot in [[&header, after_header].concat(), compressed(&earlier)] {
+        fs::write(&checkpoint, with_and_without_snapshot).unwrap();
+        let second = start(&checkpoint, HOLD);
+        let requests =
+            ["test/hour --limit 1/1h", "test/timed --limit 1/1h", "test/day --limit 1/1d"];
+        assert_eq!(requests.map(|request| is_granted(&second, request)), [true, true, false]);
+    }
 }
 
 #[test]
@@ -137,6 +144,48 @@ fn commands_outlive_the_nodes_and_removed_entries_of_the_file_do_not() {
 
     let export = start(&checkpoint, &flags).succeed("export");
     assert!(export.contains(":4711,") && !export.contains("removed"), "{export}");
+}
+
+#[tokio::test]
+async fn a_checkpoint_keeps_what_a_data_directory_keeps() {
+    let directory = temporary_directory();
+    let [checkpoint, file] = ["state.gz", "node.toml"].map(|name| directory.path().join(name));
+    fs::write(&file, "limits.'a/deleted' = '1/h'\npauses.'a/resumed' = true").unwrap();
+    let flags = ["--config", file.to_str().unwrap(), "--gateway-allow-hosts=127.0.0.1"];
+    let client = reqwest::Client::builder().no_proxy().build().unwrap();
+    let post = async |node: &RunningNode, path: &str, body: &Value| {
+        let sent = client.post(format!("http://{}/v1/{path}", node.address)).json(body).send();
+        sent.await.unwrap().error_for_status().unwrap().json::<Value>().await.unwrap_or_default()
+    };
+    let request = json!({
+        "platform": "a", "connection": "model", "tokens": 900, "timeoutSeconds": 30,
+        "rateLimits": [
+            { "maxConcurrent": 1, "leaseSeconds": 3600 },
+            { "requestCount": 1000, "windowSeconds": 86400, "dimension": "tokens" },
+        ],
+    });
+    let first = start(&checkpoint, &flags);
+    for command in [
+        "limits delete a/deleted",
+        "resume a/resumed",
+        "upstreams set crm --url http://127.0.0.1:1",
+    ] {
+        first.succeed(command);
+    }
+    let grant = post(&first, "acquire", &request).await;
+    stop(first);
+    // This node does not allow the upstream's host, and leaves a checkpoint that is not final.
+    start(&checkpoint, &flags[..2]).signal("KILL");
+
+    let last = start(&checkpoint, &flags);
+    post(&last, "reconcile", &json!({ "permit": grant["permit"], "tokens": 10 })).await;
+    post(&last, "acquire", &request).await;
+    let export = last.succeed("export");
+    assert_eq!(["crm", "deleted", "resumed"].map(|it| export.contains(it)), [true, false, false]);
+    // Ledger time runs.
+    for _ in 0..2 {
+        last.succeed("acquire a/brief --limit 1/100ms");
+    }
 }
 
 #[test]
@@ -164,8 +213,10 @@ fn a_checkpoint_that_cannot_be_read_stays_untouched() {
 fn a_node_that_could_not_save_does_not_start() {
     let directory = temporary_directory();
     for name in ["missing/state.gz", "missing/", "."] {
-        let output = run(memory_node().arg("--checkpoint").arg(directory.path().join(name)));
-        assert_ne!(output.code, Some(0));
-        assert!(output.stderr.contains("as the checkpoint"), "{}", output.stderr);
+        for mut command in [memory_node(), turnstile(&["config", "check", "--memory"])] {
+            let output = run(command.arg("--checkpoint").arg(directory.path().join(name)));
+            assert_ne!(output.code, Some(0));
+            assert!(output.stderr.contains("as the checkpoint"), "{}", output.stderr);
+        }
     }
 }

@@ -76,9 +76,8 @@ fn a_long_window_needs_a_disk_or_a_checkpoint_that_is_saved() {
     }
     wait_until("the checkpoint has failed", || !diagnose(&nodes[2]).problems().is_empty());
     let found = diagnose(&nodes[2]);
-    assert_eq!(found.problems(), ["checkpointFails", "longWindows"]);
+    assert_eq!(found.problems(), ["checkpointFails"]);
     found.check_names("checkpointFails", "move the file away");
-    found.check_names("longWindows", "github/acme");
     for node in &nodes[..2] {
         assert_eq!(diagnose(node).problems(), [""; 0]);
     }
@@ -107,6 +106,51 @@ fn a_certificate_is_named_if_its_renewal_is_overdue() {
     // This one has much less time left, but most of its life.
     issue(10, 50);
     wait_until("the short-lived certificate is in order", || over_tls().problems().is_empty());
+}
+
+#[test]
+fn an_empty_settings_file_is_valid_and_a_typing_error_is_named() {
+    let home = temporary_directory();
+    let file = home.path().join("node.toml");
+    std::fs::write(&file, "").unwrap();
+    let node = RunningNode::start(memory_node().arg("--config").arg(&file));
+    std::fs::write(&file, "[limtis]").unwrap();
+    wait_until("the error is found", || diagnose(&node).problems() == ["invalidSettings"]);
+    diagnose(&node).check_names("invalidSettings", "limtis");
+    std::fs::write(&file, "").unwrap();
+    wait_until("the file is valid", || diagnose(&node).problems().is_empty());
+}
+
+#[test]
+fn doctor_needs_no_flags_in_the_container_of_a_node_with_tls_and_roles() {
+    let home = temporary_directory();
+    let (ca, access) = (Authority::new(home.path(), "ca"), home.path().join("access"));
+    std::fs::write(&access, "client:worker:cert=worker").unwrap();
+    let (listen, peer) = (unused_address(), unused_address());
+    let in_container = |arguments: &[&str], name: &str| {
+        let [cert, key] = ca.issue_with(name, &[name], |_| {});
+        let mut command = turnstile(arguments);
+        command.env("TURNSTILE_LISTEN", &listen).env("TURNSTILE_TLS_CA", ca.file());
+        command.env("TURNSTILE_TLS_CERT", cert).env("TURNSTILE_TLS_KEY", key);
+        command
+    };
+    let url = format!("https://localhost:{}", listen.rsplit(':').next().unwrap());
+    let mut calls = [
+        (in_container(&["doctor"], "localhost"), 0),
+        (in_container(&["export", "--node", &url], "localhost"), 1),
+        (in_container(&["doctor", "--node", &url], "worker"), 1),
+    ];
+    let flags = ["node", "--memory", "--peers", &peer, "--peer-listen", &peer, "--access-file"];
+    let _node = RunningNode::start(in_container(&flags, "localhost").arg(&access));
+    for (command, code) in &mut calls {
+        let output = run(command);
+        assert_eq!(
+            (output.code, output.stdout.is_empty()),
+            (Some(*code), *code != 0),
+            "{}",
+            output.stderr
+        );
+    }
 }
 
 #[test]

@@ -2,6 +2,7 @@
 //! request.
 
 use std::ffi::OsString;
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -13,6 +14,7 @@ use crate::cli::local::{self, LocalArgs};
 use crate::cli::time::timeout;
 use crate::client::{Credentials, NodeChannel, Target};
 use crate::discovery::host_and_port;
+use crate::security::PeerTls;
 use crate::spelling::{FileBound, Shown, list, path, split_scheme, variable};
 use crate::wire::v1::admin_service_client::AdminServiceClient;
 
@@ -71,6 +73,34 @@ pub(crate) struct Nodes {
 }
 
 impl NodesArgs {
+    /// Like [`Self::resolve`]. In the container of a node with TLS, the default is that node, which
+    /// the command calls with the node's own certificate.
+    ///
+    /// # Errors
+    /// If a flag or a variable is invalid.
+    pub(crate) fn resolve_beside_node(self) -> Result<Nodes, CommandError> {
+        let text = |name| variable(name).ok().flatten();
+        let is_default = self.nodes.is_empty() && text(NODES_VARIABLE).is_none();
+        let nodes = self.resolve()?;
+        let files = nodes.credentials.tls_files().clone();
+        let listen = text("TURNSTILE_LISTEN").and_then(|it| it.parse::<SocketAddr>().ok());
+        let Some(mut listen) = listen.filter(|_| is_default && files.identity.is_some()) else {
+            return Ok(nodes);
+        };
+        if listen.ip().is_unspecified() {
+            listen.set_ip(if listen.is_ipv4() {
+                Ipv4Addr::LOCALHOST.into()
+            } else {
+                Ipv6Addr::LOCALHOST.into()
+            });
+        }
+        let name = PeerTls { files, name: text("TURNSTILE_TLS_PEER_NAME") }.own_name();
+        let credentials = name.and_then(|name| nodes.credentials.with_server_name(&name));
+        let credentials = credentials
+            .map_err(|error| CommandError::InvalidFlags { reason: error.to_string() })?;
+        Ok(Nodes { addresses: vec![format!("https://{listen}")], credentials })
+    }
+
     /// The nodes without duplicates, in the given order.
     ///
     /// # Errors

@@ -50,6 +50,9 @@ pub(crate) struct NodeArgs {
     /// End when standard input closes, for a node that another program has started
     #[arg(long, help_heading = settings::TESTING)]
     until_input_ends: bool,
+    /// Print the address as soon as the node listens, without its id, in place of the ready line
+    #[arg(long, help_heading = settings::TESTING)]
+    announce_early: bool,
     #[command(flatten)]
     shared_socket: SharedSocketArgs,
 }
@@ -134,11 +137,14 @@ pub(crate) struct Ready {
 /// # Errors
 /// See [`NodeError`].
 pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
-    let NodeArgs { settings: flags, until_input_ends, shared_socket } = args;
+    let NodeArgs { settings: flags, until_input_ends, announce_early, shared_socket } = args;
     let mut settings =
         Settings::load(flags.0).map_err(|problems| NodeError::Settings { problems })?;
     if shared_socket.is_shared() {
         settings.share_with_own_user();
+    }
+    if announce_early {
+        settings.announce_early(print_address);
     }
     let values = settings.values();
     logs::start(values.process.log.clone(), values.process.log_format)
@@ -152,7 +158,8 @@ pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
     descriptors::raise_limit();
     let rendering = recorder.clone();
     let settings = settings.with_metrics(move || rendering.text());
-    let serving = start_and_serve(settings, until_input_ends, &shared_socket);
+    let serving =
+        start_and_serve(settings, until_input_ends, (!announce_early).then_some(&shared_socket));
     runtime.block_on(async {
         tokio::select! {
             ended = serving => ended,
@@ -169,10 +176,11 @@ fn runtime(threads: NonZeroUsize) -> io::Result<Runtime> {
     }
 }
 
+/// Without `shared_socket`, the node has announced itself already.
 async fn start_and_serve(
     settings: Settings,
     until_input_ends: bool,
-    shared_socket: &SharedSocketArgs,
+    shared_socket: Option<&SharedSocketArgs>,
 ) -> Result<(), NodeError> {
     let signals = shutdown::Signals::listen();
     let signals =
@@ -180,7 +188,7 @@ async fn start_and_serve(
     let mut signals = signals.map_err(|source| NodeError::Signals { source })?;
     let started = Server::start_unless(settings, signals.shutdown_requested()).await?;
     let Some(server) = started else { return Ok(()) };
-    let announced = announce(&server, shared_socket);
+    let announced = shared_socket.map_or(Ok(None), |shared| announce(&server, shared));
     // The socket stays until the node has ended, so that no program starts a second one before.
     let (ended, _socket) = match announced {
         Ok(socket) => (until_end(&server, socket.as_ref(), signals).await, socket),
@@ -188,6 +196,13 @@ async fn start_and_serve(
     };
     server.shutdown().await;
     ended
+}
+
+fn print_address(listening: SocketAddr, tls: bool) {
+    let line = serde_json::json!({ "listening": listening, "pid": std::process::id(), "tls": tls });
+    if let Err(error) = writeln!(io::stdout(), "{line}") {
+        tracing::warn!(%error, "cannot write the address to standard output");
+    }
 }
 
 /// Prints the ready line, and offers it to the programs of this user if they share the node.

@@ -15,7 +15,8 @@ use crate::wire::v1::{DiagnoseRequest, DiagnoseResponse, DiagnosisCheck, Finding
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = "\
 Any one node checks the whole fleet, also while it starts or has no majority. It needs the role
-reader. Each line has a state, a check, and what was found with its remedy.
+reader, except in a node's own container. Each line has a state, a check, and what was found with
+its remedy.
 
 States:
   ok       Nothing was found
@@ -32,7 +33,8 @@ Checks:
   certificates  None has expired, or is in its last week and the last twelfth of its life
   pauses        No connection or scope is paused
   limits        Each limit that an operator has set matches a connection in use
-  deploy        Long windows survive when all nodes stop, and the checkpoint is saved whole
+  deploy        The settings file is valid, long windows survive when all nodes stop, and the
+                checkpoint is saved whole
 
 Example:
   turnstile doctor --node 10.0.0.1:7878")]
@@ -87,7 +89,7 @@ impl State {
 /// # Errors
 /// See [`CommandError`].
 pub(crate) async fn run(args: DoctorArgs) -> Result<ExitCode, CommandError> {
-    let nodes = args.nodes.resolve()?;
+    let nodes = args.nodes.resolve_beside_node()?;
     let diagnosis = call_first_available(&nodes, DiagnoseRequest {}, async |channel, request| {
         RecoveryServiceClient::new(channel).diagnose(request).await.map_err(skip_former_release)
     })

@@ -81,6 +81,17 @@ impl Credentials {
         Ok(self.tls_client.get_or_init(|| client).clone())
     }
 
+    /// Recognises nodes by this name in their certificates, instead of by their hosts.
+    ///
+    /// # Errors
+    /// If the files for TLS cannot be used.
+    #[cfg(feature = "cli")]
+    #[doc(hidden)]
+    pub fn with_server_name(self, name: &str) -> Result<Self, crate::security::SecurityError> {
+        let tls_client = Arc::new(TlsClient::new(&self.tls, Some(name))?.into());
+        Ok(Self { tls_client, ..self })
+    }
+
     #[cfg(feature = "cli")]
     #[doc(hidden)]
     pub const fn tls_files(&self) -> &TlsFiles {

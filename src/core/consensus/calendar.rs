@@ -37,6 +37,11 @@ impl CalendarWriter {
         Self { timekeeper, term: 0, policies, transport }
     }
 
+    /// Begins anew, as a new leader does.
+    pub(super) fn forget_ledger_time(&mut self) {
+        self.timekeeper = Timekeeper::default();
+    }
+
     /// The command that must precede `commands` in the entry with this stamp and term, if any.
     pub(super) fn command_before(
         &mut self,

@@ -159,6 +159,11 @@ impl Writer {
         self.await_lease().await;
         let (stamp, term) = self.stamp()?;
         let calendar = self.calendar.command_before(&commands, (stamp, term), &self.raft);
+        if commands.iter().any(|command| matches!(command, Command::Restore(_))) {
+            // The command may set ledger time, so the next stamp continues from the applied one.
+            self.leader_clock = LeaderClock::default();
+            self.calendar.forget_ledger_time();
+        }
         let own = usize::from(calendar.is_some());
         commands.splice(..0, calendar);
         let another_term = self.roles.wait_for(|roles| roles.term > term);

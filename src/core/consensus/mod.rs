@@ -26,7 +26,7 @@ mod raft_status;
 pub(crate) mod recorded_log;
 pub mod recovery;
 mod replicas;
-mod snapshot_codec;
+pub(crate) mod snapshot_codec;
 mod snapshot_schedule;
 mod snapshot_transfer;
 mod snapshots;

@@ -13,7 +13,7 @@ use crate::wire::codec::{self, CodecError};
 
 /// Why a chunk cannot be decoded.
 #[derive(Debug, Error)]
-pub(super) enum ChunkError {
+pub(crate) enum ChunkError {
     /// A later release wrote the chunk.
     #[error(transparent)]
     UnknownLevel(#[from] UnknownLevel),
@@ -23,7 +23,7 @@ pub(super) enum ChunkError {
 }
 
 /// Encodes a snapshot in chunks of about 1 MiB.
-pub(super) fn encode(
+pub(crate) fn encode(
     snapshot: LedgerSnapshot,
 ) -> impl Iterator<Item = Result<Vec<u8>, CodecError>> {
     let level = snapshot.level();
@@ -42,7 +42,7 @@ pub(super) fn encode_chunk(level: Level, chunk: &SnapshotChunk) -> Result<Vec<u8
 ///
 /// # Errors
 /// When the chunk cannot be decoded. The snapshot is unchanged then.
-pub(super) fn add(snapshot: &mut LedgerSnapshot, bytes: &[u8]) -> Result<(), ChunkError> {
+pub(crate) fn add(snapshot: &mut LedgerSnapshot, bytes: &[u8]) -> Result<(), ChunkError> {
     let (level, chunk) = bytes.split_first_chunk().ok_or(CodecError::Empty)?;
     Level::new(u32::from_le_bytes(*level)).check()?;
     snapshot.add(codec::decode(chunk)?);

@@ -166,7 +166,7 @@ impl StateMachine {
         let mut steps = EntrySteps::new(LogIndex(entry.log_id.index), &body);
         loop {
             let outcomes = steps.advance(&mut applied.ledger);
-            if applied.ledger.now() > former_stamp {
+            if applied.ledger.now() != former_stamp {
                 applied.applied_at = now;
             }
             if let Some(outcomes) = outcomes {

@@ -7,8 +7,8 @@ use tokio::sync::watch;
 
 use super::{KubernetesError, Needs, View};
 use crate::clock::Clock;
-use crate::engine::grant::ClusterId;
-use crate::engine::healing::Taking;
+use crate::engine::grant::{ClusterId, NodeId};
+use crate::engine::healing::{Lease, LeaseVersion, Taking};
 
 #[derive(Debug, Clone)]
 pub(crate) struct Kubernetes(Infallible);
@@ -38,16 +38,29 @@ impl Kubernetes {
         match self.0 {}
     }
 
+    pub(crate) async fn claim_founding(
+        &self,
+        _: NodeId,
+        _: (Lease, LeaseVersion),
+    ) -> Result<bool, String> {
+        match self.0 {}
+    }
+
+    pub(crate) async fn read_or_generate_key(&self, _: &str, _: &str) -> Result<Vec<u8>, String> {
+        match self.0 {}
+    }
+
     pub(crate) fn namespace(&self) -> &str {
         match self.0 {}
     }
 
-    pub(crate) async fn read_secret(&self, _: &str) -> Result<Option<Vec<u8>>, String> {
+    pub(crate) async fn read_secret(&self, _: &str, _: &str) -> Result<Option<Vec<u8>>, String> {
         match self.0 {}
     }
 
     pub(crate) async fn swap_secret(
         &self,
+        _: &str,
         _: &str,
         _: Option<&[u8]>,
         _: Vec<u8>,

@@ -1,4 +1,4 @@
-//! The API of Kubernetes: the pods of a Service, the Lease, and the Secret with the checkpoint.
+//! The API of Kubernetes: the pods of a Service, the Lease, and the Secrets.
 //!
 //! ```text
 //! Service ─► selector ─► list and watch ─► Pods ──┐
@@ -43,8 +43,8 @@ pub(crate) struct Needs {
     pub peers: Option<(String, SocketAddr)>,
     /// The name of the Lease. Only a node that heals takes it.
     pub lease: Option<String>,
-    /// The name of the Secret with the checkpoint.
-    pub secret: Option<String>,
+    /// The names of the Secrets with the checkpoint and with the peers' key.
+    pub secrets: Vec<String>,
 }
 
 /// The name of the Lease. That of the Service alone may be taken by the workers' own election.

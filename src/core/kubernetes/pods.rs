@@ -14,13 +14,15 @@ const ENDED_KEPT: Duration = Duration::from_secs(600);
 /// How far a pod has come.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Life {
-    /// None of its containers has run yet.
+    /// The node's container has not run yet.
     Pending,
     /// A node may run in it.
     Running { is_ready: bool },
+    /// The node's container has terminated, and the kubelet is going to restart it.
+    Restarting,
     /// Kubernetes has given it up, but no kubelet has seen its containers end.
     Abandoned,
-    /// Its containers have ended for good.
+    /// The node's container has ended for good.
     Ended,
 }
 
@@ -54,8 +56,9 @@ impl Pods {
         self.ended
             .retain(|address, at| now < *at + ENDED_KEPT && Some(address) != pod.listed_address());
         // A pod that has ended may have lost its address.
-        let former = self.by_uid.remove(&pod.uid).filter(|former| former.life != Life::Ended);
-        if let (Some(address), Life::Ended) = (former.and_then(|it| it.address), pod.life)
+        let former = self.by_uid.remove(&pod.uid).filter(|former| former.life != pod.life);
+        if let (Some(address), Life::Ended | Life::Restarting) =
+            (former.and_then(|it| it.address), pod.life)
             && !self.listed().any(|(other, _)| *other == address)
         {
             self.ended.insert(address, now);
@@ -82,7 +85,17 @@ impl Pods {
         self.by_uid.values().filter_map(|pod| Some((pod.listed_address()?, pod)))
     }
 
-    /// The addresses of pods that have ended, each with the time at which this node learnt it.
+    pub(super) fn restarting(&self) -> impl Iterator<Item = &String> {
+        let restarting = self.by_uid.values().filter(|pod| pod.life == Life::Restarting);
+        restarting.filter_map(|pod| pod.address.as_ref())
+    }
+
+    /// How many pods run a node, or are going to.
+    pub(super) fn count(&self) -> usize {
+        self.by_uid.values().filter(|it| !matches!(it.life, Life::Abandoned | Life::Ended)).count()
+    }
+
+    /// The addresses of pods whose node has ended, each with the time when this node learnt it.
     pub(super) const fn ended(&self) -> &BTreeMap<String, Timestamp> {
         &self.ended
     }

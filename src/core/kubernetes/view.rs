@@ -8,7 +8,7 @@ use foldhash::fast::FixedState;
 
 use super::pods::{Life, Pods};
 use crate::engine::grant::ClusterId;
-use crate::engine::healing::{Lease, Records, Roster};
+use crate::engine::healing::{Lease, LeaseVersion, Records, Roster};
 use crate::engine::membership::Site;
 use crate::engine::time::Timestamp;
 
@@ -25,6 +25,7 @@ pub(crate) enum Follows {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct LeaseReading {
     pub lease: Lease,
+    pub version: LeaseVersion,
     pub follows: Option<Follows>,
     pub asked_at: Timestamp,
 }
@@ -51,11 +52,14 @@ impl View {
 
     /// The records for healing. They are as old as the older of their two parts.
     pub(crate) fn records(&self) -> Option<Records<String>> {
-        let LeaseReading { lease, asked_at, .. } = self.lease?;
+        let LeaseReading { lease, version, asked_at, .. } = self.lease?;
         let unready =
             self.pods.listed().filter(|(_, it)| it.life != Life::Running { is_ready: true });
         let roster = Roster {
             lease,
+            version,
+            restarting: self.pods.restarting().cloned().collect(),
+            pods: self.pods.count(),
             ended: self.pods.ended().clone(),
             unready: unready.map(|(address, _)| address.clone()).collect(),
         };

@@ -29,6 +29,7 @@ pub(super) async fn join_cluster(
     may_own: watch::Sender<bool>,
     tasks: &mut JoinSet<()>,
 ) -> Result<(), StopReason> {
+    let lease = kubernetes.clone();
     tasks.spawn({
         let (peers, discovery) = (peers.clone(), cluster.discovery());
         async move {
@@ -42,7 +43,7 @@ pub(super) async fn join_cluster(
         let (peers, consensus) = (peers.clone(), Arc::clone(consensus));
         async move { peers::run_status_loop(&peers, &consensus, &may_own).await }
     });
-    peers::join_or_found_cluster(peers, consensus, cluster.expect).await?;
+    peers::join_or_found_cluster(peers, consensus, cluster.expect, lease).await?;
     tasks.spawn({
         let (peers, consensus, submitter) =
             (peers.clone(), Arc::clone(consensus), submitter.clone());

@@ -10,6 +10,7 @@ use tokio::task::JoinSet;
 use super::StartError;
 use super::continuity::{self, Continuity, Ending};
 use super::joining::{join_cluster, wait_until_serving};
+use super::peer_key::PeerKey;
 use crate::admin;
 use crate::clock::Clock;
 use crate::config::{NodeConfig, Storage};
@@ -84,7 +85,8 @@ impl Run {
     ) -> Result<Self, StartError> {
         let member = Incarnation { node: opened.node(), run: random_run() };
         let (heals, cluster) = (config.heals()?, config.cluster.as_ref());
-        let tls = cluster.and_then(|cluster| cluster.tls.as_ref()).map(PeerTls::load);
+        let generated = cluster.and_then(PeerKey::of).map(|key| key.tls());
+        let tls = cluster.and_then(|it| it.tls.as_ref()).or(generated.as_ref()).map(PeerTls::load);
         let (tls_server, tls_client) = tls.transpose()?.unzip();
         let listener = listener.map(PeerListener::share).transpose()?;
         let peers = cluster.map(|cluster| {

@@ -226,6 +226,7 @@ fn stop_reason_of(error: StartError) -> StopReason {
         | StartError::Checkpoint { .. }
         | StartError::Kubernetes(_)
         | StartError::Listen(_)
+        | StartError::PeerKey { .. }
         | StartError::Tls(_) => StopReason::internal(error.to_string()),
     }
 }

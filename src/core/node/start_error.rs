@@ -55,6 +55,19 @@ pub enum StartError {
         /// The error of the system.
         source: io::Error,
     },
+    /// The node cannot write its copy of the peers' key.
+    #[error(
+        "cannot write the key of the peers to {}: {source}; set `peer_key_dir` to a directory that \
+         the node can write",
+        path.display()
+    )]
+    #[non_exhaustive]
+    PeerKey {
+        /// The file.
+        path: PathBuf,
+        /// The error of the system.
+        source: io::Error,
+    },
     /// The node stopped before it could serve requests.
     #[error("the node stopped before it could serve requests: {reason}")]
     Stopped {

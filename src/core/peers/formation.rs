@@ -2,7 +2,8 @@
 //!
 //! A node with a log stays in its cluster. Otherwise it joins the cluster of the nodes that it
 //! reaches, if it grants or is about to. If no reachable node has a cluster, enough of them found
-//! one by a Paxos round: see `engine::founding`. The node with the lowest id proposes.
+//! one by a Paxos round: see `engine::founding`. The node with the lowest id proposes, or in
+//! Kubernetes the winner of the Lease: see [`Candidacy`].
 
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
@@ -15,13 +16,16 @@ use tonic::Status;
 
 use super::Peers;
 use super::link::PeerObservation;
+use super::peer_discovery::LOOKUP_INTERVAL_SEARCHING;
 use crate::clock;
 use crate::consensus::transport::{CallKind, Transport as _};
 use crate::consensus::{ClusterIdentityError, Consensus, ConsensusError, FoundingAnswer};
 use crate::engine::founding::{Ballot, Founding, Proposer};
 use crate::engine::grant::{ClusterId, NodeId};
+use crate::engine::healing::Candidacy;
 use crate::engine::time::Timestamp;
 use crate::events;
+use crate::kubernetes::Kubernetes;
 use crate::wire::codec;
 
 /// How often a node checks which others are reachable.
@@ -59,7 +63,10 @@ pub(crate) async fn join_or_found_cluster(
     peers: &Peers,
     consensus: &Arc<Consensus>,
     expect: NonZeroUsize,
+    kubernetes: Option<Kubernetes>,
 ) -> Result<(), ConsensusError> {
+    let lease = kubernetes.filter(|_| peers.healing_status().heals);
+    let mut election = lease.map(Election::new);
     let (clock, identity) = (peers.shared.clock, consensus.identity());
     let mut stable: Option<(BTreeSet<NodeId>, Timestamp)> = None;
     let mut highest = None;
@@ -105,15 +112,21 @@ pub(crate) async fn join_or_found_cluster(
             Some((former, since)) if former == unbound => since,
             _ => now,
         };
-        let is_first = unbound.first() == Some(&peers.node());
+        let expect = peers.with_census(|census| census.founders_needed(expect));
+        if let Some(election) = election.as_mut().filter(|_| bound > 0) {
+            election.candidacy = Candidacy::default();
+        }
         // Its cluster may be granting, so this node must not found a second one.
         let incompatible = peers.incompatible_peer();
         if bound == 0
             && incompatible.is_none()
             && !peers.expects_heir()
-            && is_first
             && unbound.len() >= expect.get()
             && now.saturating_since(since) >= STABLE_FOR
+            && match &mut election {
+                Some(election) => election.is_won(peers).await,
+                None => unbound.first() == Some(&peers.node()),
+            }
         {
             highest = try_founding(peers, consensus, expect, &unbound, highest).await?;
         }
@@ -131,6 +144,31 @@ pub(crate) async fn join_or_found_cluster(
         }
         stable = Some((unbound, since));
         clock::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// A node's part in choosing the founder by the Lease.
+struct Election {
+    kubernetes: Kubernetes,
+    candidacy: Candidacy,
+    /// After a claim, the next one needs a new reading of the Lease.
+    claims_from: Timestamp,
+}
+
+impl Election {
+    fn new(kubernetes: Kubernetes) -> Self {
+        Self { kubernetes, candidacy: Candidacy::default(), claims_from: Timestamp::ZERO }
+    }
+
+    async fn is_won(&mut self, peers: &Peers) -> bool {
+        let (now, read) = peers.with_census(|census| (census.now, self.candidacy.claim(census)));
+        let Some(read) = read.filter(|_| now >= self.claims_from) else { return false };
+        self.claims_from = now + LOOKUP_INTERVAL_SEARCHING;
+        let claimed = Box::pin(self.kubernetes.claim_founding(peers.node(), read)).await;
+        claimed.unwrap_or_else(|error| {
+            events::warn!(%error, "cannot write the Lease to found a cluster; retrying");
+            false
+        })
     }
 }
 

@@ -22,6 +22,16 @@ impl PeerTls {
     /// If one is missing or cannot be used.
     #[doc(hidden)]
     pub fn load(&self) -> Result<(TlsServer, TlsClient), SecurityError> {
+        let (files, name) = (&self.files, self.own_name()?);
+        Ok((TlsServer::new(files, Some(&name))?, TlsClient::new(files, Some(&name))?))
+    }
+
+    /// The name that the certificates of all nodes have.
+    ///
+    /// # Errors
+    /// If this node's certificate cannot be read, or lacks the name.
+    #[doc(hidden)]
+    pub fn own_name(&self) -> Result<String, SecurityError> {
         let Self { files, name } = self;
         let (Some((cert, _)), Some(_)) = (&files.identity, &files.ca) else {
             return Err(SecurityError::refused("a node needs a certificate, its key and a CA"));
@@ -33,6 +43,6 @@ impl PeerTls {
             let rule = format!("is for {:?}: it must be for {name:?}", own.join(", "));
             return Err(invalid(cert, rule));
         }
-        Ok((TlsServer::new(files, Some(&name))?, TlsClient::new(files, Some(&name))?))
+        Ok(name)
     }
 }

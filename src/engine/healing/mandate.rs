@@ -244,7 +244,16 @@ impl<A: Ord + Clone> Mandate<A> {
             self.claim = Some(Claim { began_at, gathers });
         }
         let is_acquired = may_claim && renewal.is_some() && self.acquires(census, duty);
-        if renewal.is_some() && (is_handed_on || is_acquired) {
+        // A replica that has had a mandate fences, too, because its leader may not reach the API.
+        let may_fence = !(is_handed_on || is_acquired || duty.is_new)
+            && (duty.leads || self.until.is_some())
+            && tenure::may_fence(census);
+        if may_fence && duty.leads {
+            // The other nodes must not heal before the API has answered.
+            self.claim = Some(Claim { began_at, gathers: true });
+        }
+        let has_fenced = may_fence && renewal.is_some() && self.tenure.fence(census);
+        if renewal.is_some() && (is_handed_on || is_acquired || has_fenced) {
             (self.state, self.until, self.claim) = (MandateState::Held, renewal, None);
             self.lapse = None;
         }

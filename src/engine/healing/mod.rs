@@ -22,6 +22,7 @@
 //! not: look up names, ping, or change a node's storage.
 
 mod acquisition;
+mod candidacy;
 mod census;
 mod delay;
 mod duty;
@@ -42,6 +43,7 @@ mod witness;
 
 use std::time::Duration;
 
+pub use self::candidacy::Candidacy;
 pub use self::census::{
     Answer, Census, Contact, HealingStatus, LogPosition, PreviousRun, Records, Report,
 };
@@ -49,7 +51,7 @@ pub use self::duty::Duty;
 pub use self::electorate::Electorate;
 pub use self::mandate::{Mandate, MandateState};
 pub use self::predecessor::Predecessor;
-pub use self::roster::{Lease, Roster};
+pub use self::roster::{Lease, LeaseVersion, Roster};
 pub use self::step::{Obstacle, Origin, Step};
 pub use self::succession::Succession;
 pub use self::tenure::Taking;

@@ -131,14 +131,14 @@ impl Succession {
     pub fn is_between_clusters<A: Ord>(&self, census: &Census<'_, A>, lacks_quorum: bool) -> bool {
         let may_return = |address: &A| {
             let has_disk = census.last_member(address).is_some_and(|it| !it.healing.is_in_memory);
-            has_disk && census.has_refused(address)
+            has_disk && census.has_refused(address) && census.may_restart(address)
         };
         let has_ended = (self.is_successor && !self.has_served) || (self.is_lost && lacks_quorum);
         has_ended
             && census.own.healing.heals
             && self.witness.knows_all()
             && !census.others().chain([census.own]).any(|report| report.serves)
-            && !census.listed().any(may_return)
+            && !census.contacts.keys().any(may_return)
     }
 
     /// The next step. Call it several times a second.
@@ -187,14 +187,15 @@ impl Succession {
         if now < *self.possible_since.insert(possible_since.unwrap_or(now)) + STABLE_FOR {
             return Step::Wait(Obstacle::InProgress);
         }
+        let needed = census.founders_needed(self.expect).get();
         match heir(census) {
             // Nodes without a cluster found one as usual.
-            None if ready_nodes(census) >= self.expect.get() => {
+            None if ready_nodes(census) >= needed => {
                 Step::StartEmpty(self.witness.predecessor(census, &self.electorate))
             }
             None => {
                 let (ready, listed) = (ready_nodes(census), census.listed().count());
-                Step::Wait(Obstacle::TooFew { ready, needed: self.expect.get(), listed })
+                Step::Wait(Obstacle::TooFew { ready, needed, listed })
             }
             Some(heir) if heir == own.incarnation.node => {
                 Step::Inherit(self.witness.predecessor(census, &self.electorate))
@@ -265,18 +266,21 @@ impl Succession {
             return Some(Obstacle::NotListed);
         }
         let last_member = |address: &A| census.last_member(address);
-        // It never joins an heir. While it is listed, it may restart with its log.
+        // It never joins an heir. It may restart with its log.
         let may_run = |address: &&A| {
-            !census.has_left(address) && (census.is_listed(address) || !census.refuses(address))
+            !census.has_left(address) && (census.may_restart(address) || !census.refuses(address))
         };
         let mut members = census.contacts.keys().filter(may_run).filter_map(last_member);
         if let Some(last) = members.find(|last| !last.healing.heals) {
             return Some(Obstacle::Unguarded(last.incarnation.node));
         }
         let is_restarting = |address: &A| {
-            census.refuses(address) && last_member(address).is_some_and(|last| !last.is_leaving)
+            census.may_restart(address)
+                && census.refuses(address)
+                && last_member(address).is_some_and(|last| !last.is_leaving)
         };
-        if !self.is_lost || (down_for < RESTARTING_FOR && census.listed().any(is_restarting)) {
+        if !self.is_lost || (down_for < RESTARTING_FOR && census.contacts.keys().any(is_restarting))
+        {
             return Some(Obstacle::Restarting);
         }
         if census.listed_reports().any(|report| is_working(&report) || report.healing.keeps_log) {

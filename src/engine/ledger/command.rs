@@ -129,8 +129,8 @@ pub enum Command {
         /// How clients share the limits. `None` ends the sharing.
         settings: Option<ResourceSettings>,
     },
-    /// Takes the place of the commands of an entry that was migrated from a former format. It is
-    /// the only command of its entry.
+    /// Takes the place of the commands of an entry that was migrated from a former format, and is
+    /// then the only command of its entry. A new cluster also restores its checkpoint by it.
     #[cfg_attr(
         feature = "serde",
         serde(

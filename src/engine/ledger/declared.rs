@@ -52,6 +52,11 @@ impl Declared {
         self.entries.contains_key(subject) && !self.overridden.contains(subject)
     }
 
+    /// Lets the next report replace all versions of the file, because their nodes have ended.
+    pub(super) fn forget_nodes(&mut self) {
+        self.files.forget_nodes();
+    }
+
     pub(super) fn pause(&self, key: &ConnectionKey) -> Option<DeclaredPause> {
         self.pauses.get(key).copied()
     }

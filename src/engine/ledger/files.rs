@@ -119,6 +119,12 @@ impl Files {
         self.retire_unused() || is_added
     }
 
+    pub(super) fn forget_nodes(&mut self) {
+        for version in &mut self.versions {
+            version.nodes.clear();
+        }
+    }
+
     /// The settings that apply.
     pub(super) fn merged(&self) -> BTreeMap<Subject, Setting> {
         let mut merged = BTreeMap::new();

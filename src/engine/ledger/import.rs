@@ -31,6 +31,12 @@ pub struct Import {
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub(super) struct Imported(VecDeque<Fingerprint>);
 
+impl Imported {
+    pub(super) fn add_earlier(&mut self, earlier: &Self) {
+        self.0 = earlier.0.iter().chain(&self.0).copied().collect();
+    }
+}
+
 impl Ledger {
     pub(super) fn import(&mut self, at: LogIndex, import: &Import) -> Merged {
         let is_repeated = self.imported.0.contains(&import.fingerprint);

@@ -171,6 +171,11 @@ impl Policies {
         self.repaused.differing(&former.repaused)
     }
 
+    /// Attributes all changes to the entry `at` of another log.
+    pub(super) fn renumber(&mut self, at: LogIndex) {
+        (self.changed_at, self.repaused) = (at, PersistentMap::default());
+    }
+
     /// Records that the log entry `at` has changed the pause of a connection without a proposal.
     pub(super) fn repause(&mut self, at: LogIndex, key: &ConnectionKey) {
         if self.repaused.len() >= MAX_REPAUSED {

@@ -45,7 +45,7 @@ pub(super) struct Head {
     #[cfg_attr(feature = "serde", serde(with = "Since::<10>"))]
     pub(super) declared: Arc<Declared>,
     #[cfg_attr(feature = "serde", serde(with = "Since::<10>"))]
-    imported: Arc<Imported>,
+    pub(super) imported: Arc<Imported>,
     #[cfg_attr(feature = "serde", serde(with = "Since::<18>"))]
     departed: Vec<Member>,
 }

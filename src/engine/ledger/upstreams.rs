@@ -213,6 +213,11 @@ impl RegisteredUpstreams {
         self.changed_at
     }
 
+    /// Attributes all changes to the entry `at` of another log.
+    pub(super) fn renumber(&mut self, at: LogIndex) {
+        self.changed_at = self.changed_at.min(at);
+    }
+
     /// What has changed since `former`.
     #[must_use]
     pub fn changes_since(&self, former: &Self) -> UpstreamChanges {

@@ -16,6 +16,7 @@ mod grpc;
 mod http;
 mod limits;
 mod observe;
+mod probes;
 mod starting;
 mod state;
 mod status;

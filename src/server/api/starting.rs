@@ -1,6 +1,8 @@
 //! The API of a node that is starting: liveness, and why the start takes long.
 
+use std::convert::Infallible;
 use std::future::Future;
+use std::time::Duration;
 
 use axum::Router;
 use axum::extract::{Request, State};
@@ -10,11 +12,26 @@ use axum::response::Response;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tonic::Status;
+use tonic::codegen::Service as _;
 
-use super::{ApiServices, Bounds, build_services, http, http_bounds, serve_until};
-use crate::admin::Recovery;
+use super::{
+    ApiServices, Bounds, MetricsRenderer, build_services, http, http_bounds, probes, serve_until,
+};
+use crate::admin::{Admin, Recovery};
+use crate::clock;
 use crate::listener::{HttpServer, Services};
 use crate::security::{SecurityError, TlsFiles, TlsServer};
+
+/// How long a request to the gateway waits for the node's start. Its upstream is not known before.
+const GATEWAY_PATIENCE: Duration = Duration::from_secs(60);
+
+/// What those who waited for the node's start need of it.
+#[derive(Debug, Clone)]
+pub(super) struct Started {
+    pub admin: Admin,
+    pub metrics: Option<MetricsRenderer>,
+    routes: Router,
+}
 
 /// The API server of a node that is starting. It answers `/livez` with 200, and all other calls
 /// with 503 or UNAVAILABLE.
@@ -39,6 +56,7 @@ pub struct StartingApi {
     drain: watch::Sender<bool>,
     bounds: Bounds,
     tls: Option<TlsServer>,
+    started: watch::Sender<Option<Started>>,
 }
 
 impl StartingApi {
@@ -60,6 +78,7 @@ impl StartingApi {
             drain,
             bounds,
             tls: None,
+            started: watch::Sender::new(None),
         }
     }
 
@@ -73,16 +92,33 @@ impl StartingApi {
     }
 
     /// Explains why the start takes long, and serves `RecoveryService`. A node without a majority
-    /// never finishes its start.
-    pub(crate) fn offer_recovery(&self, recovery: &Recovery, gate: &super::Gate) {
+    /// never finishes its start. With `holds_gateway`, requests to the gateway wait for the start.
+    pub(crate) fn offer_recovery(
+        &self,
+        recovery: &Recovery,
+        gate: &super::Gate,
+        holds_gateway: bool,
+    ) {
         let when_full = startup_routes(recovery.clone());
         recovery.doctor().watch_certificates(self.tls.clone());
         let service = super::grpc::recovery::service(recovery.clone(), None);
         let service = axum::routing::any_service(service);
         let service = std::sync::Arc::new(gate.clone()).guard_grpc(service);
         let service = Router::new().route("/turnstile.v1.RecoveryService/{method}", service);
-        let usual = service.fallback_service(when_full.clone());
+        let mut usual = service.fallback_service(when_full.clone());
+        if holds_gateway {
+            usual = usual.layer(from_fn_with_state(self.started.subscribe(), hold_for_gateway));
+        }
         self.server.replace(Services { usual, when_full }, self.drain.subscribe());
+    }
+
+    /// Serves health checks and metrics on another port, until the future is dropped.
+    pub(crate) fn serve_probes(
+        &self,
+        listener: TcpListener,
+        recovery: Recovery,
+    ) -> impl Future<Output = Infallible> + Send + use<> {
+        probes::serve(listener, self.started.subscribe(), recovery)
     }
 
     /// Refuses the calls of other users of this machine. Returns whether users can be told apart.
@@ -108,6 +144,8 @@ impl StartingApi {
     pub async fn serve(self, api: ApiServices, shutdown: impl Future<Output = ()>) {
         let (drain, draining) = watch::channel(false);
         let (services, health) = build_services(&api, draining.clone(), self.bounds).await;
+        let (admin, metrics) = (api.admin.clone(), api.metrics.clone());
+        self.started.send_replace(Some(Started { admin, metrics, routes: services.usual.clone() }));
         self.server.replace(services, draining);
         self.drain.send_replace(true);
         serve_until(shutdown, self.server, &api, drain, health).await;
@@ -116,6 +154,25 @@ impl StartingApi {
 
 fn startup_routes(recovery: Recovery) -> Router {
     http::startup_routes(recovery.clone()).layer(from_fn_with_state(recovery, answer_grpc))
+}
+
+/// The SDK of a platform knows no other node, and may not retry. A request that bounds its own wait
+/// is refused at once.
+async fn hold_for_gateway(
+    State(mut started): State<watch::Receiver<Option<Started>>>,
+    request: Request,
+    next: Next,
+) -> Response {
+    if request.uri().path().starts_with("/proxy/")
+        && !request.headers().contains_key("turnstile-max-wait")
+    {
+        drop(clock::timeout(GATEWAY_PATIENCE, started.wait_for(Option::is_some)).await);
+        let routes = started.borrow().as_ref().map(|it| it.routes.clone());
+        if let Some(mut routes) = routes {
+            return routes.call(request).await.unwrap_or_else(|never| match never {});
+        }
+    }
+    next.run(request).await
 }
 
 /// Answers gRPC calls with a gRPC status, so that clients see its message instead of an HTTP error.

@@ -95,6 +95,7 @@ impl Declarer {
             clock::sleep(clock::until_tick(POLL_INTERVAL)).await;
             let mut file = self.file.clone();
             if let Ok((changed, file)) = tokio::task::spawn_blocking(|| (file.poll(), file)).await {
+                self.admin.report_settings_problems(file.problems());
                 self.file = file;
                 self.declaration = changed.unwrap_or(self.declaration);
             }

@@ -17,6 +17,7 @@ mod public_api;
 mod settings;
 mod settings_file;
 
+use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
@@ -69,6 +70,8 @@ pub struct Server {
     closing: oneshot::Sender<()>,
     /// The one task that serves the port and follows the file. Dropping the set aborts it.
     serving: JoinSet<()>,
+    /// The task that serves `probe_listen`, if that is set.
+    probes: JoinSet<Infallible>,
 }
 
 impl Server {
@@ -104,11 +107,15 @@ impl Server {
         mut cancelled: Pin<&'a mut (dyn Future<Output = ()> + Send + 'a)>,
     ) -> BoxFuture<'a, Result<Option<Self>, ServerError>> {
         Box::pin(async move {
-            let Settings { values, file, warnings, metrics, is_for_own_user } = settings;
+            let Settings { values, file, warnings, metrics, is_for_own_user, on_listening } =
+                settings;
             warnings.iter().for_each(|warning| tracing::warn!(target: TARGET, "{warning}"));
             let checkpoints = checkpoints(&values);
             let Security { tls, access_file, origins } = values.security;
-            let gate = Gate { access: access_file.map(Access::from_file).transpose()?, origins };
+            let access = access_file.map(Access::from_file).transpose()?;
+            let peer_tls = values.node.cluster.as_ref().and_then(|cluster| cluster.tls.as_ref());
+            let gate =
+                Gate { access, origins, peer_name: peer_tls.and_then(|it| it.own_name().ok()) };
             let (listen, bounds) = (values.listen, descriptors::bounds(values.bounds)?);
             let mut port =
                 PublicApi::bind(listen, &values.listen_source, bounds, tls.as_ref()).await?;
@@ -116,7 +123,15 @@ impl Server {
                 return Err(ServerError::UnknownUsers);
             }
             let recovery = Recovery::default();
-            port.offer_recovery(&recovery, &gate);
+            let has_early_callers = values.probe_listen.is_some() || on_listening.is_some();
+            port.offer_recovery(&recovery, &gate, has_early_callers);
+            let mut probes = JoinSet::new();
+            if let Some((address, setting)) = &values.probe_listen {
+                probes.spawn(port.bind_probes(*address, setting, recovery.clone())?);
+            }
+            if let Some(announce) = on_listening {
+                announce(port.address(), port.has_tls());
+            }
             // Cancelling the start is like a crash, which the log survives. Nothing was granted
             // yet.
             let starting = Node::start_with(values.node, recovery, checkpoints);
@@ -137,11 +152,17 @@ impl Server {
                 .with_gate(gate)
                 .with_fault_injection(values.process.fault_injection)
                 .with_gateway(values.gateway);
-            Ok(Some(Self::serve(node, port, services, declarer)))
+            Ok(Some(Self::serve(node, port, services, declarer, probes)))
         })
     }
 
-    fn serve(node: Node, port: PublicApi, services: ApiServices, file: Option<Declarer>) -> Self {
+    fn serve(
+        node: Node,
+        port: PublicApi,
+        services: ApiServices,
+        file: Option<Declarer>,
+        probes: JoinSet<Infallible>,
+    ) -> Self {
         let (address, has_tls) = (port.address(), port.has_tls());
         let open_connections = port.open_connections();
         let ((closing, closed), mut serving) = (oneshot::channel(), JoinSet::new());
@@ -157,7 +178,7 @@ impl Server {
                 never = following => match never {},
             }
         });
-        Self { node, address, has_tls, open_connections, closing, serving }
+        Self { node, address, has_tls, open_connections, closing, serving, probes }
     }
 
     /// A handle for calls through this node.
@@ -211,20 +232,20 @@ impl Server {
     /// Closes the public port, and then stops the node as [`Node::shutdown`] does. Calls to the
     /// port have 5 s to end, and those that the gateway has forwarded have `gateway_drain`.
     pub async fn shutdown(self) {
-        let Self { node, closing, mut serving, .. } = self;
+        let Self { node, closing, mut serving, mut probes, .. } = self;
         tracing::info!(target: TARGET, node = %node.id(), "shutting down");
         drop(closing);
         if let Some(Err(error)) = serving.join_next().await {
             tracing::warn!(target: TARGET, %error, "the public port ended abnormally");
         }
         node.shutdown().await;
+        probes.shutdown().await;
     }
 }
 
 fn checkpoints(values: &Values) -> Option<Checkpoints> {
     let declared = (values.declared.fingerprint, Arc::clone(&values.declared.settings));
-    let format =
-        ExportAsCheckpoint { gateway: values.gateway.clone(), declared, date: wall_clock::format };
+    let format = ExportAsCheckpoint { declared, date: wall_clock::format };
     Some(Checkpoints { place: values.checkpoint.clone()?, format: Arc::new(format) })
 }
 

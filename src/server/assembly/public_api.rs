@@ -1,5 +1,6 @@
 //! The public API of a node, on one address.
 
+use std::convert::Infallible;
 use std::io;
 use std::net::SocketAddr;
 
@@ -65,8 +66,27 @@ impl PublicApi {
     }
 
     /// Lets operators see and end an outage while the node is starting.
-    pub(super) fn offer_recovery(&self, recovery: &Recovery, gate: &api::Gate) {
-        self.starting.offer_recovery(recovery, gate);
+    pub(super) fn offer_recovery(
+        &self,
+        recovery: &Recovery,
+        gate: &api::Gate,
+        holds_gateway: bool,
+    ) {
+        self.starting.offer_recovery(recovery, gate, holds_gateway);
+    }
+
+    /// Binds the address for health checks and metrics alone, and returns the task that serves it.
+    ///
+    /// # Errors
+    /// If the address is in use or does not belong to this machine.
+    pub(super) fn bind_probes(
+        &self,
+        address: SocketAddr,
+        setting: &SettingSource,
+        recovery: Recovery,
+    ) -> Result<impl Future<Output = Infallible> + Send + use<>, ServerError> {
+        let failed = |source| ServerError::Listen { setting: setting.to_string(), address, source };
+        Ok(self.starting.serve_probes(listen(address).map_err(failed)?, recovery))
     }
 
     /// Refuses the calls of other users of this machine. Returns whether users can be told apart.

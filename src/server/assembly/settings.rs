@@ -1,6 +1,7 @@
 //! The settings with which a program starts a [`Server`](super::Server).
 
 use std::fmt;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use super::settings_file::SettingsFile;
@@ -23,6 +24,7 @@ pub struct Settings {
     pub(super) warnings: Vec<String>,
     pub(super) metrics: Option<MetricsRenderer>,
     pub(super) is_for_own_user: bool,
+    pub(super) on_listening: Option<fn(SocketAddr, bool)>,
 }
 
 impl Settings {
@@ -62,12 +64,26 @@ impl Settings {
         }
         let file = SettingsFile::of(overrides, &loaded);
         let (values, warnings) = (loaded.settings?, loaded.warnings);
-        Ok(Self { values, file, warnings, metrics: None, is_for_own_user: false })
+        Ok(Self {
+            values,
+            file,
+            warnings,
+            metrics: None,
+            is_for_own_user: false,
+            on_listening: None,
+        })
     }
 
     #[doc(hidden)]
     pub const fn values(&mut self) -> &mut Values {
         &mut self.values
+    }
+
+    /// For callers that do not wait for the start. `announce` gets the public address once it is
+    /// bound, and whether it has TLS.
+    #[doc(hidden)]
+    pub const fn announce_early(&mut self, announce: fn(SocketAddr, bool)) {
+        self.on_listening = Some(announce);
     }
 
     /// For the node that the programs of one user share. It refuses other users, and counts the

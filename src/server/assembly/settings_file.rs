@@ -4,7 +4,7 @@
 //! swaps a symbolic link in its directory.
 //!
 //! Promises: a file is read only after it has stayed the same for [`SETTLE_TIME`]. A file that is
-//! missing, empty or invalid is logged once, and changes nothing.
+//! missing, emptied or invalid is logged once, and changes nothing.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
@@ -49,6 +49,8 @@ pub(super) struct SettingsFile {
     running: Vec<Option<Value>>,
     /// False for a pipe, which can be read only once.
     is_followed: bool,
+    /// Whether the last valid file declared anything that an empty one would remove.
+    has_entries: bool,
     seen: Option<Stamp>,
     /// Since when the file has that stamp. `None` when it was read since.
     unread_since: Option<Stopwatch>,
@@ -68,6 +70,7 @@ impl SettingsFile {
             overrides,
             running: loaded.reported.iter().map(|setting| setting.value.clone()).collect(),
             is_followed: seen.is_some(),
+            has_entries: loaded.settings.as_ref().is_ok_and(|it| !it.declared.settings.is_empty()),
             seen,
             // It may have changed between its reading and its stamp.
             unread_since: Some(Stopwatch::start()),
@@ -115,6 +118,11 @@ impl SettingsFile {
         }
     }
 
+    /// Why the file is not in force, for people. `None` if it is.
+    pub(super) fn problems(&self) -> Option<String> {
+        self.problems.clone()
+    }
+
     /// Whether the file has changed since the last call.
     fn has_changed(&mut self) -> bool {
         let stamp = Stamp::of(&self.path);
@@ -130,7 +138,7 @@ impl SettingsFile {
     fn read(&mut self) -> Result<(Declaration, Vec<&'static str>), String> {
         match self.seen {
             None => return Err("it is missing, or not a regular file".to_owned()),
-            Some(Stamp { bytes: 0, .. }) => {
+            Some(Stamp { bytes: 0, .. }) if self.has_entries => {
                 return Err("it is empty; to remove all entries, leave a comment in it".to_owned());
             }
             Some(_) => {}
@@ -144,6 +152,7 @@ impl SettingsFile {
             tracing::warn!(target: TARGET, "{warning}");
         }
         self.warnings = loaded.warnings;
+        self.has_entries = !settings.declared.settings.is_empty();
         let changed =
             loaded.reported.iter().zip(&self.running).filter(|(now, was)| now.value != **was);
         Ok((settings.declared, changed.map(|(setting, _)| setting.source.key.name).collect()))

@@ -2,7 +2,7 @@
 //!
 //! The entries are in the order of their worth: what operators have set, and then the charges that
 //! count longest. The header tells what was left out, so it is written last, as a gzip member of
-//! its own.
+//! its own. The space that the entries leave is for an [`attachment`].
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -13,17 +13,18 @@ use std::time::Duration;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
+use super::attachment;
 use super::line::{CheckpointHeader, End, Header, Line};
 use super::reader::{self, Parts, ReadError};
-use crate::checkpoint::{CheckpointFormat, Encoded, Label};
+use crate::checkpoint::{CheckpointFormat, Decoded, Encoded, Label};
 use crate::clock;
 use crate::engine::grant::{ClusterId, NodeId};
 use crate::engine::ledger::{
-    ExportCursor, ExportRequest, FileReport, Fingerprint, Import, LedgerSnapshot, Setting,
+    ExportCursor, ExportRequest, Extent, FileReport, Fingerprint, Import, LedgerSnapshot, Setting,
     StateEntry,
 };
 use crate::events;
-use crate::gateway::{GatewayConfig, encode_upstream};
+use crate::gateway::encode_stored_upstream;
 use crate::wire::{state as wire, v1};
 
 /// The room for the header and the end.
@@ -32,10 +33,15 @@ const FRAME_BYTES: usize = 1024;
 /// How many bytes of lines are compressed before their size is known.
 const BLOCK_BYTES: usize = 32 * 1024;
 
+/// The attached settings displace charges only from one part in so many of a checkpoint.
+const SETTINGS_SHARE: usize = 8;
+
+/// What a compressed account takes at least. It bounds the copying for a part that cannot fit.
+const LEAST_ACCOUNT_BYTES: usize = 16;
+
 /// The checkpoints of a node with these settings.
 #[derive(Debug)]
 pub(crate) struct ExportAsCheckpoint {
-    pub gateway: GatewayConfig,
     /// The entries of the settings file, and their fingerprint.
     pub declared: (Fingerprint, Arc<[Setting]>),
     /// Writes a time since 1970 as a date.
@@ -92,6 +98,16 @@ fn candidates(
     kept.into_values()
 }
 
+/// A part of the ledger as an attachment. `None` if it does not fit.
+fn attach_part(
+    ledger: &LedgerSnapshot,
+    extent: Extent,
+    max_bytes: usize,
+) -> io::Result<Option<Vec<u8>>> {
+    let part = ledger.part(extent, max_bytes / LEAST_ACCOUNT_BYTES);
+    part.map_or(Ok(None), |part| attachment::pack(part, max_bytes))
+}
+
 fn json_line(line: &Line) -> io::Result<Vec<u8>> {
     let mut bytes = serde_json::to_vec(line)?;
     bytes.push(b'\n');
@@ -110,7 +126,9 @@ impl ExportAsCheckpoint {
         min_window: Duration,
         max_bytes: usize,
     ) -> io::Result<Encoded> {
-        let (room, mut left_out) = (max_bytes.saturating_sub(FRAME_BYTES), LeftOut::default());
+        let settings = attach_part(ledger, Extent::Settings, max_bytes / SETTINGS_SHARE)?;
+        let reserved = FRAME_BYTES + settings.as_ref().map_or(0, Vec::len);
+        let (room, mut left_out) = (max_bytes.saturating_sub(reserved), LeftOut::default());
         let mut body = GzEncoder::new(Vec::new(), Compression::default());
         // Bytes that are not compressed yet count in full.
         let (mut entries, mut pending, mut is_full) = (0, 0, false);
@@ -140,7 +158,15 @@ impl ExportAsCheckpoint {
         let header = Header::new(label.cluster.to_string(), (self.date)(label.saved_at));
         let mut head = GzEncoder::new(Vec::new(), Compression::default());
         head.write_all(&json_line(&Line::TurnstileExport(Header { checkpoint, ..header }))?)?;
-        let bytes = [head.finish()?, body.finish()?].concat();
+        let (head, body) = (head.finish()?, body.finish()?);
+        let free = max_bytes.saturating_sub(head.len() + body.len());
+        // After any other end, the cold-start wait covers short windows, which are most accounts.
+        let whole = if label.is_final { attachment::pack(ledger.clone(), free)? } else { None };
+        let attached = match whole {
+            Some(whole) => Some(whole),
+            None => attach_part(ledger, Extent::OpenPermits, free)?.or(settings),
+        };
+        let bytes = [head, attached.unwrap_or_default(), body].concat();
         Ok(Encoded { bytes, left_out: left_out.entries, left_out_for: left_out.longest })
     }
 
@@ -150,7 +176,7 @@ impl ExportAsCheckpoint {
         if message.is_declared && self.declared.1.is_empty() {
             return None;
         }
-        let entry = wire::parse_entry(message, |it| encode_upstream(it, &self.gateway));
+        let entry = wire::parse_entry(message, encode_stored_upstream);
         entry
             .inspect_err(|error| events::warn!(%error, "leaving out an entry of the checkpoint"))
             .ok()
@@ -168,7 +194,7 @@ impl CheckpointFormat for ExportAsCheckpoint {
         self.write(ledger, label, min_window, max_bytes).map_err(|error| error.to_string())
     }
 
-    fn decode(&self, bytes: &[u8]) -> Result<(Label, Vec<Import>), String> {
+    fn decode(&self, bytes: &[u8]) -> Result<Decoded, String> {
         let export = reader::read(bytes).map_err(|error| match error {
             ReadError::Io(error) => format!("it is damaged: {error}"),
             ReadError::Invalid(problem) => format!("it cannot be read{problem}"),
@@ -189,20 +215,17 @@ impl CheckpointFormat for ExportAsCheckpoint {
             fingerprint: wire::fingerprint(format!("{} {number}", export.header.id).as_bytes()),
             entries: part.into_iter().filter_map(|message| self.entry(message)).collect(),
         });
-        Ok((label, parts.collect()))
+        let snapshot = attachment::unpack(bytes).unwrap_or_else(|error| {
+            events::warn!(%error, "using only the export in the checkpoint, without its snapshot");
+            None
+        });
+        Ok(Decoded { label, parts: parts.collect(), snapshot: snapshot.map(Box::new) })
     }
 
-    fn declaration(&self, node: NodeId) -> Option<FileReport> {
+    fn declaration(&self, node: NodeId) -> FileReport {
         let (fingerprint, settings) = self.declared.clone();
-        let (wall_clock, settings) =
-            (clock::wall_now(), Some(settings).filter(|it| !it.is_empty())?);
-        Some(FileReport {
-            node,
-            fingerprint,
-            settings: Some(settings),
-            wall_clock,
-            follows_commands: false,
-        })
+        let (wall_clock, settings) = (clock::wall_now(), Some(settings));
+        FileReport { node, fingerprint, settings, wall_clock, follows_commands: false }
     }
 }
 
@@ -223,8 +246,7 @@ mod tests {
     };
 
     fn format() -> ExportAsCheckpoint {
-        let (gateway, declared) = (GatewayConfig::default(), (Fingerprint(0), [].into()));
-        ExportAsCheckpoint { gateway, declared, date: |_| String::new() }
+        ExportAsCheckpoint { declared: (Fingerprint(0), [].into()), date: |_| String::new() }
     }
 
     /// A paused connection, and others whose charges count for 1 to `count` seconds.
@@ -258,7 +280,9 @@ mod tests {
             assert!(encoded.bytes.len() <= max_bytes);
             assert_eq!(encoded.left_out == 0, max_bytes == 1 << 20);
             let left_out_for = Duration::from_secs(encoded.left_out as u64);
-            let (label, parts) = format().decode(&encoded.bytes).unwrap();
+            let Decoded { label, parts, snapshot } = format().decode(&encoded.bytes).unwrap();
+            let is_whole = snapshot.unwrap().into_ledger() == ledger.clone().into_ledger();
+            assert_eq!(is_whole, max_bytes == 1 << 20);
             assert_eq!(label, Label { left_out_for, ..LABEL });
             let kept: Vec<_> = parts.iter().flat_map(|it| &it.entries).map(worth).collect();
             let longest = (left_out_for.as_secs() + 1..=count).rev().map(Duration::from_secs);
@@ -271,12 +295,16 @@ mod tests {
     fn no_part_of_a_damaged_checkpoint_is_used() {
         let bytes = format().encode(&ledger(3), LABEL, Duration::ZERO, 1 << 20).unwrap().bytes;
         let whole = format().decode(&bytes).unwrap();
+        let is_same = |it: Decoded| {
+            (it.label, &it.parts) == (whole.label, &whole.parts)
+                && it.snapshot.is_none_or(|it| it.into_ledger() == ledger(3).into_ledger())
+        };
         for at in 0..bytes.len() {
             assert!(format().decode(&bytes[..at]).is_err(), "cut at {at}");
             let mut changed = bytes.clone();
             changed[at] ^= 1;
             // A few bytes of gzip's own header mean nothing.
-            assert!(format().decode(&changed).ok().is_none_or(|it| it == whole), "changed at {at}");
+            assert!(format().decode(&changed).ok().is_none_or(is_same), "changed at {at}");
         }
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! Promises: what [`line`] writes, [`reader`] reads.
 
+mod attachment;
 mod budget;
 mod checkpoint;
 pub mod input;

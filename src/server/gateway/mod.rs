@@ -59,6 +59,7 @@ use self::request::route::Route;
 use self::response::early;
 use self::tokens::{Prompts, Unsettled};
 pub use self::upstream::Upstream;
+pub(crate) use self::upstream::definition::encode_stored_upstream;
 pub use self::upstream::definition::encode_upstream;
 pub use self::upstream::definition::parse_upstream;
 pub use self::upstream::field::{Declared, Field, FieldMut, Notation, Object, Objects, Shape};

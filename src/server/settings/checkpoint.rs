@@ -2,12 +2,12 @@
 
 use toml::Value;
 
-use super::Reader;
 use super::table::CHECKPOINT;
-use crate::checkpoint::CheckpointPlace;
+use super::{Reader, SettingsProblem, Values};
+use crate::checkpoint::{CheckpointPlace, check_file};
 use crate::config::ClusterConfig;
 use crate::kubernetes::is_object_name;
-use crate::spelling::{path, switch};
+use crate::spelling::{Shown, path, switch};
 
 /// The place that a value names. `Some(None)` turns the checkpoint off.
 pub(super) fn place(value: &Value) -> Option<Option<CheckpointPlace>> {
@@ -24,6 +24,15 @@ pub(super) fn place(value: &Value) -> Option<Option<CheckpointPlace>> {
         }
         Some(_) => None,
         None => path(text).ok().map(|path| Some(CheckpointPlace::File(path))),
+    }
+}
+
+impl Values {
+    /// Why a node could not use the file of its checkpoint. Blocks on the disk.
+    pub fn problem_of_checkpoint(&self) -> Option<SettingsProblem> {
+        let Some(CheckpointPlace::File(path)) = &self.checkpoint else { return None };
+        let source = check_file(path).err()?;
+        Some(SettingsProblem::Checkpoint { path: Shown::long(&path.to_string_lossy()), source })
     }
 }
 

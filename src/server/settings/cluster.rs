@@ -2,13 +2,15 @@
 //!
 //! Promises: if all nodes have the same list of addresses, two clusters cannot form from it. A name
 //! may resolve to any number of nodes, so a list with names requires the number of nodes that found
-//! the cluster.
+//! the cluster, unless the Lease chooses the founder.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::num::NonZeroUsize;
 
-use super::table::{EXPECT, HEAL, HEAL_DELAY, NAMESERVER, PEER_ADVERTISE, PEER_LISTEN, PEERS};
+use super::table::{
+    EXPECT, EXPECTED_NODE, HEAL, HEAL_DELAY, NAMESERVER, PEER_ADVERTISE, PEER_LISTEN, PEERS,
+};
 use super::{Reader, SettingsProblem};
 use crate::config::ClusterConfig;
 use crate::discovery::{PeerSource, host_and_port};
@@ -61,8 +63,10 @@ impl Reader {
             });
         }
         let own = own_address_in(&peers, listen, advertise.as_deref());
+        let has_lease = service.is_some() && heal != Some(false) && !self.is_set(EXPECTED_NODE.key);
         let expect = match name.or_else(|| Some(format!("{KUBERNETES}{}", service.as_ref()?))) {
             Some(_) if self.is_set(EXPECT.key) => expect?,
+            Some(_) if has_lease => NonZeroUsize::MIN,
             Some(name) => {
                 self.problems
                     .push(SettingsProblem::ExpectUnstated { peers: self.source(PEERS.key), name });

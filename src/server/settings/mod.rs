@@ -54,7 +54,8 @@ use key::{Key, Setting};
 use proxy::ProxyVariables;
 use source::Given;
 use table::{
-    CHECKPOINT, COLD_START_HOLD, DATA, EXPECT, EXPECTED_NODE, HEAL, LISTEN, MEMORY, ProcessSettings,
+    CHECKPOINT, COLD_START_HOLD, DATA, EXPECT, EXPECTED_NODE, HEAL, LISTEN, MEMORY, PROBE_LISTEN,
+    ProcessSettings,
 };
 
 pub(crate) use declared::Declaration;
@@ -99,6 +100,8 @@ pub struct Values {
     pub(crate) listen: SocketAddr,
     /// The source of `listen`, for errors.
     pub(crate) listen_source: SettingSource,
+    /// The address for health checks and metrics alone, and its source.
+    pub(crate) probe_listen: Option<(SocketAddr, SettingSource)>,
     pub node: NodeConfig,
     pub(crate) bounds: Bounds,
     pub(crate) checkpoint: Option<CheckpointPlace>,
@@ -186,6 +189,7 @@ impl Reader {
     /// Reads all settings, even after one was invalid. The result is valid only without problems.
     fn settings(&mut self) -> Option<Values> {
         let listen = self.read(LISTEN);
+        let probe_listen = self.read(PROBE_LISTEN).map(|it| (it, self.source(PROBE_LISTEN.key)));
         let storage = self.storage();
         let expected_node = self.read(EXPECTED_NODE);
         let mut cluster = self.cluster();
@@ -213,6 +217,7 @@ impl Reader {
         Some(Values {
             listen,
             listen_source,
+            probe_listen,
             node,
             bounds,
             checkpoint,

@@ -134,6 +134,16 @@ pub enum SettingsProblem {
     #[error("{set} is set, but {} is not: set both", flag(missing.name))]
     Incomplete { set: SettingSource, missing: Key },
     #[error(
+        "{setting} is set, which needs kubernetes:SERVICE as --peers and excludes --tls-cert: \
+         change these, or remove it"
+    )]
+    PeerKey { setting: SettingSource },
+    #[error(
+        "cannot use {path} as the checkpoint: {source}; name a file that the node can read, in a \
+         directory that it can write"
+    )]
+    Checkpoint { path: Shown, source: io::Error },
+    #[error(
         "{setting} is {address}, which other machines can reach: set {needed}, or --insecure if \
          only trusted machines can"
     )]

@@ -6,8 +6,8 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use super::table::{
-    ACCESS_FILE, ALLOW_ORIGINS, INSECURE, LISTEN, PEER_LISTEN, PEERS, TLS_CA, TLS_CERT, TLS_KEY,
-    TLS_PEER_NAME,
+    ACCESS_FILE, ALLOW_ORIGINS, INSECURE, LISTEN, PEER_KEY_DIR, PEER_LISTEN, PEERS, TLS_CA,
+    TLS_CERT, TLS_KEY, TLS_PEER_NAME,
 };
 use super::{Reader, SettingsProblem};
 use crate::api::AllowedOrigins;
@@ -51,6 +51,11 @@ impl Reader {
             }
         }
         let tls = cert.zip(key).map(|identity| TlsFiles { identity: Some(identity), ca });
+        let key_dir = self.read(PEER_KEY_DIR);
+        let has_pods = cluster.as_ref().is_some_and(|it| it.kubernetes.is_some());
+        if key_dir.is_some() && (tls.is_some() || !has_pods) {
+            self.problems.push(SettingsProblem::PeerKey { setting: self.source(PEER_KEY_DIR.key) });
+        }
         let mut exposed = Vec::new();
         if let Some(listen) = listen.filter(|_| tls.is_none() || access_file.is_none()) {
             let needed = "--tls-cert, --tls-key and --access-file";
@@ -58,7 +63,8 @@ impl Reader {
         }
         if let Some(cluster) = cluster {
             cluster.tls = tls.clone().map(|files| PeerTls { files, name: peer_name });
-            if tls.is_none() {
+            cluster.peer_key_dir = key_dir;
+            if tls.is_none() && cluster.peer_key_dir.is_none() {
                 exposed.push((
                     PEER_LISTEN.key,
                     cluster.listen,

@@ -86,6 +86,15 @@ settings! {
             default: || value(DEFAULT_NODE),
             example: r#""127.0.0.1:7878""#,
         }
+        /// This port has no TLS and no roles. It is for a node whose `listen` is on loopback beside
+        /// its callers, which start without waiting for a cluster: here `/startz` succeeds within
+        /// 5 s, and the gateway lets requests wait while the node starts.
+        PROBE_LISTEN: SocketAddr = PEER_ADDRESS {
+            name: "probe_listen",
+            help: "IP address and port that serve only health checks and metrics",
+            default_text: "none",
+            example: r#""0.0.0.0:7879""#,
+        }
     }
     "Storage" => {
         /// The directory belongs to one node permanently, and must be on a disk that outlives the
@@ -169,11 +178,13 @@ settings! {
         }
         /// This many nodes without a log must see each other before they found a cluster. With half
         /// of the nodes or fewer, two clusters could form. It is also required if the node cannot
-        /// tell whether `peers` includes it, such as when it listens on 0.0.0.0.
+        /// tell whether `peers` includes it, such as when it listens on 0.0.0.0. With
+        /// `kubernetes:` and healing, the Lease chooses one founder, so any number is safe, and
+        /// nodes wait for no more pods than exist.
         EXPECT: NonZeroUsize = COUNT {
             name: "expect",
             help: "Number of new nodes that found a cluster, more than half of all",
-            default_text: "all in --peers; required with dns:, srv: or kubernetes:",
+            default_text: "all in --peers; 1 with kubernetes:; required with dns: or srv:",
             example: "3",
         }
         /// Healing needs no operator. The records decide which nodes exist, so all peers must be
@@ -358,6 +369,13 @@ settings! {
             help: "DNS name in the certificates of all nodes, and of no client",
             default_text: "the first one in --tls-cert",
             example: r#""turnstile.example.com""#,
+        }
+        /// The first node generates the key, and stores it in the Secret `SERVICE-key`. The key
+        /// does not expire. It requires `kubernetes:SERVICE` as `peers`, and excludes `tls_cert`.
+        PEER_KEY_DIR: PathBuf = DIRECTORY {
+            name: "peer_key_dir",
+            help: "Use TLS between nodes with a generated key, and keep its copy in this directory",
+            default_text: "none",
         }
         /// The file lists the callers and their roles.
         ACCESS_FILE: PathBuf = FILE {

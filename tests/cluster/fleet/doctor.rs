@@ -120,7 +120,8 @@ async fn a_start_a_wrong_clock_a_cut_in_one_direction_and_a_lost_majority_are_ex
     found.check_names("cut", "although the other direction works");
 
     drop((hidden, others));
-    let found = until_named(public[0], &["outage", "nodeDown"]).await;
+    let found = until_named(public[0], &["outage"]).await;
     found.check_names("outage", "2 of its 3 voters do not answer");
-    found.check_names("nodeDown", "(node-1)");
+    found.check_names("outage", "(node-1)");
+    assert_eq!(found.0.to_string().matches("(node-1)").count(), 1, "{:#}", found.0);
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use turnstile_engine::grant::ClusterId;
-use turnstile_engine::healing::{Lease, Report, Roster};
+use turnstile_engine::healing::{Lease, LeaseVersion, Report, Roster};
 use turnstile_engine::time::Timestamp;
 
 use super::model::{Fleet, PODS, Pods};
@@ -13,13 +13,19 @@ use super::variant::Variant;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Api {
     pub lease: Lease,
+    version: LeaseVersion,
     pub ended: Pods,
     unready: Pods,
 }
 
 impl Api {
     pub fn with(lease: Lease) -> Self {
-        Self { lease, ended: Pods::default(), unready: Pods::default() }
+        Self {
+            lease,
+            version: LeaseVersion::default(),
+            ended: Pods::default(),
+            unready: Pods::default(),
+        }
     }
 
     /// The roster of a node that learns this at `now`.
@@ -28,7 +34,14 @@ impl Api {
         for pod in self.ended.iter() {
             ended.entry(pod).or_insert(now);
         }
-        Roster { lease: self.lease, ended, unready: self.unready.iter().collect() }
+        Roster {
+            lease: self.lease,
+            version: self.version,
+            ended,
+            unready: self.unready.iter().collect(),
+            restarting: [].into(),
+            pods: PODS,
+        }
     }
 }
 
@@ -47,7 +60,10 @@ impl Fleet {
         else {
             return;
         };
-        if variant == Variant::NoCompareAndSwap || taking.instead_of == Some(api.lease) {
+        let is_unchanged =
+            taking.instead_of == Some(api.lease) && taking.transitions == api.version.transitions;
+        if variant == Variant::NoCompareAndSwap || is_unchanged {
+            api.version.transitions += 1;
             api.lease = Lease::Held(ClusterId(own.number.into()));
         }
     }

@@ -46,6 +46,8 @@ pub enum Event {
     HealedAtOnce,
     /// A write failed, because another cluster had taken the Lease.
     RaceLost,
+    /// The holder of the Lease wrote it again, to resume.
+    Fenced,
     /// A cluster that had come from DNS, or whose Lease was deleted, created it.
     LeaseTakenWhileGranting,
     /// The exceptions of `docs/internals/healing.md`. They need not happen.
@@ -63,7 +65,7 @@ pub enum Exception {
     UnknownNodeWithDns,
 }
 
-const REQUIRED: [Event; 18] = [
+const REQUIRED: [Event; 19] = [
     Event::CalmRun,
     Event::Inherited,
     Event::Healed,
@@ -81,6 +83,7 @@ const REQUIRED: [Event; 18] = [
     Event::Restored,
     Event::HealedAtOnce,
     Event::RaceLost,
+    Event::Fenced,
     Event::LeaseTakenWhileGranting,
 ];
 

@@ -6,8 +6,8 @@ use std::num::NonZeroU64;
 use rand::RngExt as _;
 use turnstile_engine::grant::{ClusterId, Incarnation, NodeId};
 use turnstile_engine::healing::{
-    Answer, Census, Contact, HealingStatus, Mandate, MandateState, Obstacle, Origin, Predecessor,
-    RECENT, RECORDS_LAST, Records, Report, Step, Succession,
+    Answer, Candidacy, Census, Contact, HealingStatus, Mandate, MandateState, Obstacle, Origin,
+    Predecessor, RECENT, RECORDS_LAST, Records, Report, Step, Succession,
 };
 use turnstile_engine::ledger::LeaderClock;
 use turnstile_engine::time::{LedgerTime, Timestamp};
@@ -58,6 +58,7 @@ pub struct Node {
     steps_at: Moment,
     /// Since when it has seen enough nodes to found a cluster.
     may_found_since: Option<Moment>,
+    pub candidacy: Candidacy,
     pub started_at: Moment,
     pub paused_until: Moment,
     pub is_terminated: bool,
@@ -161,6 +162,7 @@ impl Fleet {
             looks_up_at: 0,
             steps_at: 0,
             may_found_since: None,
+            candidacy: Candidacy::default(),
             started_at: self.now,
             paused_until: 0,
             is_terminated,
@@ -388,6 +390,7 @@ impl Fleet {
             || node.kept.is_some()
             || node.contacts.values().any(may_inherit)
         {
+            self.node_mut(address).candidacy = Candidacy::default();
             return;
         }
         let is_unbound = |other: &usize| {
@@ -396,11 +399,11 @@ impl Fleet {
         };
         let others = node.reports(now).map(|(other, _)| other);
         let view: Addresses = others.chain([address]).filter(is_unbound).collect();
-        if view.iter().count() < self.expect.get() {
+        if view.iter().count() < self.founders_needed(address) {
             return;
         }
         self.node_mut(address).may_found_since = Some(since);
-        if now >= since + SECOND {
+        if now >= since + SECOND && self.wins_founding(address) {
             self.found(address, view);
         }
     }

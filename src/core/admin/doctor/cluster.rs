@@ -51,12 +51,14 @@ fn of_silent(replica: &v1::SilentReplica, uptime: Duration) -> Finding {
         None => uptime >= START_TAKES,
     };
     let moved = if replica.owns_connections { "" } else { " Its connections have moved." };
-    Check::Cluster.finds(
-        "nodeDown",
-        Severity::problem_if(is_overdue),
-        &format!("Node {} does not answer.{moved}", replica.description),
-        "Restart it, or start a new node. The cluster needs a majority of its voters.",
-    )
+    Check::Cluster
+        .finds(
+            "nodeDown",
+            Severity::problem_if(is_overdue),
+            &format!("Node {} does not answer.{moved}", replica.description),
+            "Restart it, or start a new node. The cluster needs a majority of its voters.",
+        )
+        .about(&replica.description)
 }
 
 /// The wait of a new cluster, of which `left` remains.

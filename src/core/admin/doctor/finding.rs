@@ -59,7 +59,7 @@ impl Check {
         remedy: &str,
     ) -> Finding {
         let (text, remedy) = (safe_message(text), sentence(&safe_message(remedy)));
-        Finding { check: self, kind, severity, text, remedy }
+        Finding { check: self, kind, severity, subject: None, text, remedy }
     }
 }
 
@@ -82,6 +82,8 @@ impl Severity {
 pub struct Finding {
     pub(super) check: Check,
     pub(super) severity: Severity,
+    /// The node or the checkpoint that the finding is about, if another finding may explain it.
+    pub(super) subject: Option<String>,
     /// Its name for programs. Released names stay.
     pub kind: &'static str,
     /// What was found, for people.
@@ -91,6 +93,10 @@ pub struct Finding {
 }
 
 impl Finding {
+    pub(super) fn about(self, subject: &str) -> Self {
+        Self { subject: Some(subject.to_owned()), ..self }
+    }
+
     pub(super) fn to_message(&self) -> v1::Finding {
         v1::Finding {
             kind: self.kind.to_owned(),

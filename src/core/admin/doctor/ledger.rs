@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::finding::{Check, Finding, Severity, examples, roughly};
+use super::finding::{Check, Finding, Severity, examples, named, roughly};
 use crate::config::DEFAULT_COLD_START_HOLD;
 use crate::wire::v1;
 
@@ -81,18 +81,35 @@ pub(super) fn of_checkpoint(nodes: &[v1::Examination]) -> Option<Finding> {
     let v1::CheckpointHealth { place, warning, is_failing, loses_charges } = checkpoint(nodes)?;
     let warning = warning?;
     if is_failing {
-        return Some(Check::Deploy.finds(
-            "checkpointFails",
-            Severity::Problem,
-            &format!("A new cluster would lack what the leader has not saved to {place}."),
-            &format!("{warning}. The leader tries again every 30 s."),
-        ));
+        return Some(
+            Check::Deploy
+                .finds(
+                    "checkpointFails",
+                    Severity::Problem,
+                    &format!("A new cluster would lack what the leader has not saved to {place}."),
+                    &format!("{warning}. The leader tries again every 30 s."),
+                )
+                .about(&place),
+        );
     }
     Some(Check::Deploy.finds(
         "checkpointFull",
         Severity::problem_if(loses_charges),
         &format!("Not all charges fit into the checkpoint {place}."),
         &warning,
+    ))
+}
+
+/// Nodes usually share their file, so one node's problems stand for all.
+pub(super) fn of_settings(nodes: &[v1::Examination]) -> Option<Finding> {
+    let problems = nodes.iter().find_map(|node| node.settings_problems.as_ref())?;
+    let affected = nodes.iter().filter(|node| node.settings_problems.is_some());
+    let affected = named(affected.map(|node| format!("node {}", node.description)))?;
+    Some(Check::Deploy.finds(
+        "invalidSettings",
+        Severity::Problem,
+        &format!("The settings file is invalid at {affected}: {problems}."),
+        "Correct the file before the next node starts. Running nodes keep its previous entries.",
     ))
 }
 
@@ -122,11 +139,11 @@ pub(super) fn of_windows(
         Severity::problem_if(window > DEFAULT_COLD_START_HOLD),
         &format!(
             "If all nodes stop together, the limit {} can be granted twice: its charges are only \
-             in memory, and a new cluster {waits}.",
+             in memory or in the pods' own volumes, and a new cluster {waits}.",
             ledger.longest_limit
         ),
-        "Give the nodes a `checkpoint` or a data directory, or raise `cold_start_hold` to the \
-         longest window.",
+        "Give the nodes a `checkpoint` or a data directory on a lasting disk, or raise \
+         `cold_start_hold` to the longest window.",
     ))
 }
 

@@ -5,6 +5,7 @@
 //!
 //! Must not: call other nodes. `peers::examination` collects the facts.
 
+mod causes;
 mod cluster;
 mod finding;
 mod ledger;
@@ -75,7 +76,9 @@ impl Doctor {
 
     async fn examine(&self) -> v1::ExamineResponse {
         let Some(examiner) = self.examiner() else { return v1::ExamineResponse::default() };
-        Box::pin(examiner.examine_fleet()).await
+        let mut fleet = Box::pin(examiner.examine_fleet()).await;
+        causes::drop_repeated_facts(&mut fleet.nodes);
+        fleet
     }
 
     /// The problems that only an examination of the whole fleet finds. They may be seconds old.
@@ -111,6 +114,14 @@ impl Admin {
     pub async fn diagnose(&self) -> v1::DiagnoseResponse {
         let fleet = self.recovery.doctor().examine().await;
         diagnosis(&fleet, &self.condition())
+    }
+
+    /// Tells `turnstile doctor` why this node's settings file is not in force, or that it is.
+    #[doc(hidden)]
+    pub fn report_settings_problems(&self, problems: Option<String>) {
+        if let Some(examiner) = self.recovery.doctor().examiner() {
+            examiner.set_settings_problems(problems);
+        }
     }
 
     /// The findings for the page: all problems, and the notes that explain its figures. The page's
@@ -155,6 +166,7 @@ fn of_fleet(fleet: &v1::ExamineResponse) -> Vec<Finding> {
     findings.extend(network::of_records(&fleet.nodes));
     findings.extend(machines::of_clocks(&fleet.nodes));
     findings.extend(machines::of_certificates(&fleet.nodes));
+    findings.extend(ledger::of_settings(&fleet.nodes));
     findings.extend(ledger::of_checkpoint(&fleet.nodes));
     if let Some(examined) = &fleet.ledger {
         findings.extend(ledger::of_pauses(examined));
@@ -178,9 +190,14 @@ fn diagnosis(fleet: &v1::ExamineResponse, condition: &Condition) -> v1::Diagnose
     }
     findings.extend(network::of_slow(slow.iter().map(|it| it.description.clone())));
     findings.extend(of_fleet(fleet));
+    let affected: Vec<Check> = findings.iter().map(|finding| finding.check).collect();
+    causes::drop_consequences(&mut findings);
     let to_check = |check: Check| {
         let found = findings.iter().filter(|finding| finding.check == check);
         let (is_checked, summary) = match summary(check, fleet) {
+            Ok(_) if affected.contains(&check) && found.clone().next().is_none() => {
+                (false, "Run this check again when the other problems are fixed.".to_owned())
+            }
             Ok(summary) => (true, summary),
             Err(obstacle) => (false, obstacle.to_owned()),
         };

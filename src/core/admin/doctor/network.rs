@@ -174,6 +174,9 @@ pub(super) fn is_alone(own: &v1::Examination) -> bool {
 
 pub(super) fn summary_of_records(own: &v1::Examination) -> String {
     let records = own.network.as_ref().and_then(|network| network.records.as_ref());
+    if own.network.as_ref().is_some_and(|network| !network.silent_replicas.is_empty()) {
+        return "Every address of the peers answers, except for the missing replicas.".to_owned();
+    }
     if records.is_some_and(|records| records.heals) {
         return "The records list every node, and every listed address answers.".to_owned();
     }

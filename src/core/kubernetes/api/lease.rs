@@ -10,8 +10,8 @@ use kube::api::{ObjectMeta, PostParams};
 use super::connection::CallError;
 use super::{Kubernetes, RETRY_DELAY, Shared};
 use crate::clock;
-use crate::engine::grant::ClusterId;
-use crate::engine::healing::{Lease, Taking};
+use crate::engine::grant::{ClusterId, NodeId};
+use crate::engine::healing::{Lease, LeaseVersion, Taking};
 use crate::engine::time::Timestamp;
 use crate::events;
 use crate::kubernetes::view::{Follows, LeaseReading};
@@ -22,6 +22,9 @@ const RELEASED_BY: &str = "turnstile.dev/released-by";
 /// [`Follows`]: the id of a cluster, or [`NOBODY`].
 const FOLLOWS: &str = "turnstile.dev/follows";
 const NOBODY: &str = "nobody";
+
+/// [`LeaseVersion::founder`].
+const FOUNDER: &str = "turnstile.dev/founder";
 
 /// Another node has written first: it has changed the Lease, or created it.
 const LOST_RACE: [u16; 2] = [409, 422];
@@ -45,6 +48,15 @@ fn state(object: &LeaseObject) -> Lease {
     }
 }
 
+fn version(object: &LeaseObject) -> LeaseVersion {
+    let transitions = object.spec.as_ref().and_then(|spec| spec.lease_transitions);
+    let founder = annotation(object, FOUNDER).and_then(|id| u64::from_str_radix(id, 16).ok());
+    LeaseVersion {
+        transitions: transitions.unwrap_or_default().cast_unsigned(),
+        founder: founder.map(NodeId::new),
+    }
+}
+
 /// The object with another holder, and with only this of Turnstile's annotations.
 fn changed(
     mut object: LeaseObject,
@@ -57,7 +69,7 @@ fn changed(
         spec.lease_transitions.map(|count| count.saturating_add(holder.is_some().into()));
     spec.lease_transitions = Some(transitions.unwrap_or_default());
     let annotations = object.metadata.annotations.get_or_insert_default();
-    annotations.retain(|name, _| name != RELEASED_BY && name != FOLLOWS);
+    annotations.retain(|name, _| ![RELEASED_BY, FOLLOWS, FOUNDER].contains(&name.as_str()));
     annotations.extend(note.map(|(name, value)| (name.to_owned(), value)));
     object
 }
@@ -95,7 +107,11 @@ impl Shared {
         let object = self.read_lease(name).await?;
         self.publish(&object, asked_at);
         let former = state(&object);
-        let is_expected = |taking: &Taking| taking.instead_of.is_none_or(|it| it == former);
+        let is_expected = |taking: &Taking| {
+            taking
+                .instead_of
+                .is_none_or(|it| it == former && taking.transitions == version(&object).transitions)
+        };
         let Some((cluster, taking)) = order.filter(|(_, taking)| is_expected(taking)) else {
             return Ok(());
         };
@@ -134,12 +150,37 @@ impl Shared {
             NOBODY => Follows::Nobody,
             _ => Follows::Released(cluster(name)),
         });
-        let reading = LeaseReading { lease: state(object), follows, asked_at };
+        let reading =
+            LeaseReading { lease: state(object), version: version(object), follows, asked_at };
         self.view.send_modify(|view| view.lease = Some(reading));
     }
 }
 
 impl Kubernetes {
+    /// Writes a node into the Lease as the founder of the next cluster, if the Lease is still as it
+    /// was read. Returns whether the node has won.
+    ///
+    /// # Errors
+    /// With the reason, for people.
+    pub(crate) async fn claim_founding(
+        &self,
+        node: NodeId,
+        read: (Lease, LeaseVersion),
+    ) -> Result<bool, String> {
+        let Some(name) = &self.0.needs.lease else { return Ok(false) };
+        let mut object = self.0.read_lease(name).await.map_err(|error| error.to_string())?;
+        if (state(&object), version(&object)) != read {
+            return Ok(false);
+        }
+        let annotations = object.metadata.annotations.get_or_insert_default();
+        annotations.insert(FOUNDER.to_owned(), node.to_string());
+        match self.0.write_lease(name, &object).await {
+            Ok(_) => Ok(true),
+            Err(error) if error.code().is_some_and(|code| LOST_RACE.contains(&code)) => Ok(false),
+            Err(error) => Err(self.0.explain(error).await),
+        }
+    }
+
     /// Records that a cluster has ended in order, if it holds the Lease.
     ///
     /// # Errors

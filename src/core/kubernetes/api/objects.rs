@@ -27,9 +27,34 @@ pub(super) struct Spec {
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]
-#[serde(default)]
+#[serde(default, rename_all = "camelCase")]
 struct Container {
+    name: String,
     ports: Vec<Port>,
+    env: Vec<Variable>,
+    /// `Always` makes an init container a sidecar.
+    restart_policy: String,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+struct Variable {
+    name: String,
+}
+
+impl Spec {
+    /// The containers in which the node may run. Unless some have the port or the variable for
+    /// peers, these are all that run beside the workers.
+    fn containers_of_node(&self, port: u16) -> Vec<&str> {
+        let sidecars = self.init_containers.iter().filter(|it| it.restart_policy == "Always");
+        let lasting = self.containers.iter().chain(sidecars);
+        let has_peers = |container: &Container| {
+            container.ports.iter().any(|it| it.container_port == port)
+                || container.env.iter().any(|it| it.name == "TURNSTILE_PEERS")
+        };
+        let is_known = lasting.clone().any(has_peers);
+        lasting.filter(|it| !is_known || has_peers(it)).map(|it| it.name.as_str()).collect()
+    }
 }
 
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -68,6 +93,7 @@ struct Condition {
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct ContainerStatus {
+    name: String,
     state: State,
     last_state: State,
 }
@@ -80,8 +106,11 @@ struct State {
 }
 
 impl Status {
-    fn life(&self, is_deleted: bool) -> Life {
-        let all = || self.container_statuses.iter().chain(&self.init_container_statuses);
+    fn life(&self, containers: &[&str], is_deleted: bool) -> Life {
+        let all = || {
+            let statuses = self.container_statuses.iter().chain(&self.init_container_statuses);
+            statuses.filter(|it| containers.contains(&it.name.as_str()))
+        };
         let runs = all().any(|container| container.state.running.is_some());
         let has_run =
             |it: &ContainerStatus| it.state.terminated.or(it.last_state.terminated).is_some();
@@ -92,8 +121,9 @@ impl Status {
             "Succeeded" | "Failed" if runs => Life::Abandoned,
             "Succeeded" | "Failed" => Life::Ended,
             _ if is_deleted && have_ended => Life::Ended,
-            _ if all().count() > 0 && !runs && !all().any(has_run) => Life::Pending,
-            _ => Life::Running { is_ready },
+            _ if runs || all().count() == 0 => Life::Running { is_ready },
+            _ if all().any(has_run) => Life::Restarting,
+            _ => Life::Pending,
         }
     }
 }
@@ -134,10 +164,12 @@ impl Selection {
         let ips = [&status.pod_ip].into_iter().chain(status.pod_ips.iter().map(|it| &it.ip));
         let ips = ips.filter_map(|ip| ip.parse::<IpAddr>().ok());
         let ip = ips.min_by_key(|ip| ip.is_ipv4() != own.is_ipv4());
+        let port = port.unwrap_or(own.port());
         Pod {
             uid: metadata.uid.unwrap_or_default(),
-            address: ip.map(|ip| SocketAddr::new(ip, port.unwrap_or(own.port())).to_string()),
-            life: status.life(metadata.deletion_timestamp.is_some()),
+            address: ip.map(|ip| SocketAddr::new(ip, port).to_string()),
+            life: status
+                .life(&spec.containers_of_node(port), metadata.deletion_timestamp.is_some()),
             machine: spec.node_name,
             zone: metadata.labels.and_then(|mut labels| labels.remove(ZONE_LABEL)),
         }
@@ -155,11 +187,29 @@ mod tests {
             terminated: has_ended.then_some(IgnoredAny),
         };
         let statuses = containers.chars().map(|it| ContainerStatus {
+            name: "node".to_owned(),
             state: state(it == 'r', it == 't'),
             last_state: state(false, it == 'c'),
         });
         let (phase, container_statuses) = (phase.to_owned(), statuses.collect());
-        Status { phase, container_statuses, ..Status::default() }.life(is_deleted)
+        Status { phase, container_statuses, ..Status::default() }.life(&["node"], is_deleted)
+    }
+
+    #[test]
+    fn the_node_runs_in_the_containers_with_its_port_or_else_in_any_that_lasts() {
+        let container = |name: &str, container_port, policy: &str| Container {
+            name: name.to_owned(),
+            ports: vec![Port { container_port, ..Port::default() }],
+            env: Vec::new(),
+            restart_policy: policy.to_owned(),
+        };
+        let spec = Spec {
+            node_name: None,
+            containers: vec![container("worker", 1, "")],
+            init_containers: vec![container("sidecar", 2, "Always"), container("migrate", 3, "")],
+        };
+        let found = [1, 2, 3].map(|port| spec.containers_of_node(port).join(" "));
+        assert_eq!(found, ["worker", "sidecar", "worker sidecar"]);
     }
 
     #[test]
@@ -169,10 +219,10 @@ mod tests {
             ("Pending", "ww", false, Life::Pending),
             ("Pending", "", false, running),
             ("Pending", "rw", false, running),
-            ("Running", "c", false, running),
-            ("Running", "t", false, running),
+            ("Running", "c", false, Life::Restarting),
+            ("Running", "t", false, Life::Restarting),
             ("Running", "rt", true, running),
-            ("Running", "ct", true, running),
+            ("Running", "ct", true, Life::Restarting),
             ("Running", "tt", true, Life::Ended),
             ("Failed", "t", false, Life::Ended),
             ("Succeeded", "", true, Life::Ended),

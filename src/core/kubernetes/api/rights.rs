@@ -46,7 +46,7 @@ impl Shared {
                 &["get", "update", "create"],
             ));
         }
-        if let Some(name) = &self.needs.secret {
+        for name in &self.needs.secrets {
             rules.push(rule("", "secrets", Some(name), &["get", "update"]));
         }
         rules

@@ -1,4 +1,4 @@
-//! The Secret with the checkpoint.
+//! The Secrets with the checkpoint and with the peers' key.
 
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
@@ -8,10 +8,15 @@ use kube::api::{ObjectMeta, PostParams};
 use super::Kubernetes;
 use super::connection::CallError;
 
-const KEY: &str = "checkpoint.jsonl.gz";
+/// A private key and its self-signed certificate, in PEM. rcgen makes the certificate valid until
+/// the year 4096, so that nobody has to renew it.
+fn generate_key() -> Result<Vec<u8>, rcgen::Error> {
+    let made = rcgen::generate_simple_self_signed(["turnstile-peers".to_owned()])?;
+    Ok((made.cert.pem() + &made.signing_key.serialize_pem()).into_bytes())
+}
 
-fn content(secret: &Secret) -> Option<&[u8]> {
-    secret.data.as_ref()?.get(KEY).map(|ByteString(bytes)| bytes.as_slice())
+fn content<'a>(secret: &'a Secret, key: &str) -> Option<&'a [u8]> {
+    secret.data.as_ref()?.get(key).map(|ByteString(bytes)| bytes.as_slice())
 }
 
 impl Kubernetes {
@@ -20,35 +25,63 @@ impl Kubernetes {
         &self.0.connection.namespace
     }
 
-    /// The checkpoint in a Secret, if there is one.
+    /// The peers' key in a Secret. If there is none, generates one and stores it.
     ///
     /// # Errors
     /// With the reason, for people.
-    pub(crate) async fn read_secret(&self, name: &str) -> Result<Option<Vec<u8>>, String> {
+    pub(crate) async fn read_or_generate_key(
+        &self,
+        name: &str,
+        key: &str,
+    ) -> Result<Vec<u8>, String> {
+        let found = self.read_secret(name, key).await?;
+        if let Some(found) = found.clone().filter(|it| !it.is_empty()) {
+            return Ok(found);
+        }
+        let new = generate_key().map_err(|error| error.to_string())?;
+        match self.swap_secret(name, key, found.as_deref(), new.clone()).await {
+            Ok(()) => Ok(new),
+            // Another node may have been quicker.
+            Err(error) => {
+                self.read_secret(name, key).await?.filter(|it| !it.is_empty()).ok_or(error)
+            }
+        }
+    }
+
+    /// The value of a key in a Secret, if there is one.
+    ///
+    /// # Errors
+    /// With the reason, for people.
+    pub(crate) async fn read_secret(
+        &self,
+        name: &str,
+        key: &str,
+    ) -> Result<Option<Vec<u8>>, String> {
         match self.secret(name).await {
-            Ok(secret) => Ok(secret.as_ref().and_then(content).map(<[u8]>::to_vec)),
+            Ok(secret) => Ok(secret.as_ref().and_then(|it| content(it, key)).map(<[u8]>::to_vec)),
             Err(error) => Err(self.0.explain(error).await),
         }
     }
 
-    /// Writes a checkpoint in place of `former`. The rest of the Secret stays.
+    /// Writes a value in place of `former`. The rest of the Secret stays.
     ///
     /// # Errors
-    /// With the reason, for people. One is that the Secret has another checkpoint by now.
+    /// With the reason, for people. One is that the Secret has another value by now.
     pub(crate) async fn swap_secret(
         &self,
         name: &str,
+        key: &str,
         former: Option<&[u8]>,
-        checkpoint: Vec<u8>,
+        value: Vec<u8>,
     ) -> Result<(), String> {
         let found = self.secret(name).await.map_err(|error| error.to_string())?;
-        if found.as_ref().and_then(content) != former {
+        if found.as_ref().and_then(|it| content(it, key)) != former {
             return Err("it has changed meanwhile".to_owned());
         }
         let is_new = found.is_none();
         let metadata = ObjectMeta { name: Some(name.to_owned()), ..ObjectMeta::default() };
         let mut secret = found.unwrap_or(Secret { metadata, ..Secret::default() });
-        secret.data.get_or_insert_default().insert(KEY.to_owned(), ByteString(checkpoint));
+        secret.data.get_or_insert_default().insert(key.to_owned(), ByteString(value));
         let (secret, options) = (&secret, &PostParams::default());
         let written = self.0.connection.call(|client, namespace| async move {
             let secrets = Api::namespaced(client, &namespace);

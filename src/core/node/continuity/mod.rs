@@ -18,6 +18,7 @@ use tokio::task::JoinSet;
 
 use self::saver::Saver;
 use super::StartError;
+use super::peer_key::PeerKey;
 use crate::checkpoint::{self, CheckpointPlace, Checkpoints, Store};
 use crate::clock::{self, Clock};
 use crate::config::NodeConfig;
@@ -52,7 +53,7 @@ pub(super) enum Ending {
 }
 
 impl Continuity {
-    /// Checks what the configuration names, and adds the task that follows Kubernetes.
+    /// Checks what the configuration names, and adds the tasks that follow Kubernetes.
     ///
     /// # Errors
     /// When the node lacks access to Kubernetes or to the file of the checkpoint.
@@ -72,9 +73,16 @@ impl Continuity {
         });
         let mut api = None;
         if has_pods || secret.is_some() {
-            let needs = Needs { account: config.kubernetes_account.clone(), peers, lease, secret };
+            let key = config.cluster.as_ref().and_then(PeerKey::of);
+            let secrets =
+                secret.into_iter().chain(key.as_ref().map(|it| it.secret.clone())).collect();
+            let needs = Needs { account: config.kubernetes_account.clone(), peers, lease, secrets };
             let connected = api.insert(Box::pin(Kubernetes::connect(needs, clock)).await?);
             tasks.spawn(connected.clone().follow());
+            if let Some(key) = key {
+                Box::pin(key.obtain(connected)).await?;
+                tasks.spawn(key.follow(connected.clone()));
+            }
         }
         let store = match (checkpoints.as_ref().map(|it| it.place.clone()), api.clone()) {
             (Some(CheckpointPlace::File(path)), _) => {
@@ -95,6 +103,11 @@ impl Continuity {
     /// The source of the peers, if that is Kubernetes.
     pub(super) const fn kubernetes(&self) -> Option<&Kubernetes> {
         self.kubernetes.as_ref()
+    }
+
+    /// The access to the Lease, if the cluster takes one.
+    fn lease(&self) -> Option<&Kubernetes> {
+        self.kubernetes().filter(|_| self.has_lease)
     }
 
     /// How the attempts to save the checkpoint end. `None` if there is no checkpoint.

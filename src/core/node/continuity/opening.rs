@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use super::saver::{Found, Saver, TIMEOUT};
 use super::{Continuity, has_opened};
-use crate::checkpoint::Label;
+use crate::checkpoint::{Decoded, Label};
 use crate::clock;
 use crate::consensus::committer::CommitError;
 use crate::consensus::submitter::Submitter;
 use crate::consensus::{Consensus, hold_connections};
-use crate::engine::healing::{GATHERING_FOR, Lease};
+use crate::engine::healing::Lease;
 use crate::engine::ledger::{Command, Import, Level};
 use crate::events;
 use crate::kubernetes::Follows;
@@ -43,32 +43,29 @@ impl Continuity {
         while !has_opened(consensus) {
             // After a commit of its own, a leader has applied all that its log had.
             let leads = consensus.raft_status().is_leader;
-            if leads && submitter.submit(&Command::Tick).await.is_ok() && !has_opened(consensus) {
-                let follows = self.wait_for_lease(consensus).await;
-                if Box::pin(self.fill(consensus, submitter, follows)).await.is_ok() {
-                    return;
-                }
+            if leads
+                && submitter.submit(&Command::Tick).await.is_ok()
+                && !has_opened(consensus)
+                && self.wait_for_lease(consensus).await
+                && Box::pin(self.fill(consensus, submitter)).await.is_ok()
+            {
+                return;
             }
             clock::sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// What came before this cluster, if the Lease tells. Pods must not wait long for their start,
-    /// so the cluster goes on without the answer, on probation.
-    async fn wait_for_lease(&self, consensus: &Consensus) -> Option<Follows> {
-        let mut view = self.kubernetes.as_ref().filter(|_| self.has_lease)?.view();
-        let own = Some(Lease::Held(consensus.identity().cluster()));
-        let named = clock::timeout(GATHERING_FOR, view.wait_for(|view| view.lease() == own)).await;
-        named.ok()?.ok()?.follows()
+    /// Returns whether the cluster has the Lease, or needs none. Until then, the previous holder may
+    /// save a newer checkpoint.
+    async fn wait_for_lease(&self, consensus: &Consensus) -> bool {
+        let Some(kubernetes) = self.lease() else { return true };
+        let (mut view, own) = (kubernetes.view(), Lease::Held(consensus.identity().cluster()));
+        clock::timeout(RETRY_DELAY, view.wait_for(|view| view.lease() == Some(own))).await.is_ok()
     }
 
     /// Fails if this node no longer leads.
-    async fn fill(
-        &self,
-        consensus: &Consensus,
-        submitter: &Submitter,
-        follows: Option<Follows>,
-    ) -> Result<(), CommitError> {
+    async fn fill(&self, consensus: &Consensus, submitter: &Submitter) -> Result<(), CommitError> {
+        let follows = self.lease().and_then(|kubernetes| kubernetes.view().borrow().follows());
         let found = match &self.saver {
             Some(saver) => load(saver).await,
             None => Found::Nothing,
@@ -79,8 +76,13 @@ impl Continuity {
             return Ok(());
         }
         let hold = match (found, &self.saver) {
-            (Found::Valid(label, parts), Some(saver)) => {
-                let is_whole = restore(saver, consensus, submitter, &label, parts).await?;
+            (Found::Valid(mut decoded), Some(saver)) => {
+                let label = decoded.label;
+                // The snapshot's ledger time would end a probation that is still needed.
+                if !(self.has_lease || label.is_final || consensus.may_grant()) {
+                    decoded.snapshot = None;
+                }
+                let is_whole = restore(saver, consensus, submitter, decoded).await?;
                 let is_last = match follows {
                     Some(Follows::Released(cluster)) => cluster == label.cluster,
                     Some(Follows::Nobody) => true,
@@ -146,8 +148,7 @@ async fn restore(
     saver: &Saver,
     consensus: &Consensus,
     submitter: &Submitter,
-    label: &Label,
-    parts: Vec<Import>,
+    Decoded { label, parts, snapshot }: Decoded,
 ) -> Result<bool, CommitError> {
     if label.cluster == consensus.identity().cluster() {
         // A former leader has restored one, and saved this.
@@ -155,15 +156,23 @@ async fn restore(
     }
     let mut levels = consensus.ledger().levels();
     drop(clock::timeout(LEVEL_TIMEOUT, levels.wait_for(|it| *it == Level::newest())).await);
-    let (checkpoint, downtime) = (&saver.checkpoints.place, downtime(label, clock::wall_now()));
-    let parts = parts.into_iter().map(|Import { fingerprint, entries }| {
+    let (checkpoint, downtime) = (&saver.checkpoints.place, downtime(&label, clock::wall_now()));
+    let snapshot = snapshot.filter(|it| it.level() <= consensus.ledger().level());
+    let parts = parts.into_iter().map(|Import { fingerprint, mut entries }| {
+        entries.retain(|entry| snapshot.as_ref().is_none_or(|it| !it.covers(entry)));
         let entries = entries.into_iter().filter_map(|entry| entry.after(downtime)).collect();
         Import { fingerprint, entries }
     });
-    // The file comes first, so that what operators have set instead of its entries stays.
-    let declaration = saver.checkpoints.format.declaration(consensus.node()).map(Command::Declare);
-    let imports = parts.filter(|part| !part.entries.is_empty()).map(Command::Import);
-    for command in declaration.into_iter().chain(imports) {
+    let imports: Vec<_> = parts.filter(|it| !it.entries.is_empty()).map(Command::Import).collect();
+    let file = saver.checkpoints.format.declaration(consensus.node());
+    let changes_entries = file.settings.as_ref().is_some_and(|it| !it.is_empty())
+        || snapshot.as_ref().is_some_and(|it| it.has_declared_entries());
+    let resumed = snapshot.map(|it| it.resume_in(&consensus.ledger().copy(), downtime));
+    let mut commands: Vec<_> = resumed.into_iter().flatten().map(Command::Restore).collect();
+    // The file comes before the export, so that what operators have set instead of its entries stays.
+    commands.extend(changes_entries.then_some(Command::Declare(file)));
+    commands.extend(imports);
+    for command in commands {
         match commit(consensus, submitter, &command).await {
             Err(CommitError::UpgradeNeeded(error)) => {
                 events::warn!(%checkpoint, %error, "cannot restore the checkpoint");

@@ -9,10 +9,9 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use super::speaks_for_cluster;
-use crate::checkpoint::{Checkpoints, Encoded, Label, Store};
+use crate::checkpoint::{Checkpoints, Decoded, Encoded, Label, Store};
 use crate::clock::{self, Clock};
 use crate::consensus::Consensus;
-use crate::engine::ledger::Import;
 use crate::events;
 use crate::peers::SharedCheckpointHealth;
 use crate::wire::v1::CheckpointHealth;
@@ -33,7 +32,7 @@ pub(super) enum Found {
     Nothing,
     /// It is damaged, or of a newer release.
     Unreadable(String),
-    Valid(Label, Vec<Import>),
+    Valid(Decoded),
 }
 
 #[derive(Debug)]
@@ -73,7 +72,7 @@ impl Saver {
         };
         let format = Arc::clone(&self.checkpoints.format);
         let decoded = compute(move || format.decode(&bytes)).await?;
-        Ok(decoded.map_or_else(Found::Unreadable, |(label, parts)| Found::Valid(label, parts)))
+        Ok(decoded.map_or_else(Found::Unreadable, Found::Valid))
     }
 
     /// Saves while this node leads, and its ledger changes. Runs until it is dropped.
@@ -178,7 +177,7 @@ impl Saver {
         }
         match self.decode(bytes.cloned()).await? {
             Found::Nothing => Ok(None),
-            Found::Valid(label, _) => Ok(Some(label)),
+            Found::Valid(decoded) => Ok(Some(decoded.label)),
             Found::Unreadable(problem) => Err(self.describe_unreadable(&problem)),
         }
     }

@@ -12,6 +12,7 @@ mod history;
 mod ledger;
 mod lookups;
 mod network;
+mod volumes;
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
@@ -62,6 +63,7 @@ pub(crate) struct Examiner {
     is_in_memory: bool,
     cold_start_hold: Duration,
     checkpoint: Option<SharedCheckpointHealth>,
+    settings_problems: Mutex<Option<String>>,
     tls: Mutex<Vec<TlsServer>>,
     ledger_turn: Arc<Semaphore>,
 }
@@ -81,7 +83,11 @@ impl Examiner {
             names,
             clock,
             started_at: clock::machine_now(),
-            is_in_memory: config.storage == Storage::Memory,
+            is_in_memory: match &config.storage {
+                Storage::Memory => true,
+                Storage::Disk(directory) => volumes::ends_with_pod(directory),
+            },
+            settings_problems: Mutex::default(),
             cold_start_hold: config.effective_cold_start_hold(),
             checkpoint,
             tls: Mutex::default(),
@@ -92,6 +98,10 @@ impl Examiner {
     /// Includes the certificates of a port, if it has any.
     pub(crate) fn watch_certificates(&self, tls: Option<TlsServer>) {
         self.tls.lock().extend(tls);
+    }
+
+    pub(crate) fn set_settings_problems(&self, problems: Option<String>) {
+        *self.settings_problems.lock() = problems;
     }
 
     /// Answers a peer.
@@ -127,6 +137,7 @@ impl Examiner {
             is_in_memory: self.is_in_memory,
             cold_start_hold_millis: millis(self.cold_start_hold),
             checkpoint: self.checkpoint.as_ref().map(|health| health.lock().clone()),
+            settings_problems: self.settings_problems.lock().clone(),
             certificates: self.certificates(),
             network: self.peers.as_ref().map(Peers::examine_network),
             ..Default::default()

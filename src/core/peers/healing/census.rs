@@ -17,7 +17,10 @@ const HEIR_TIMEOUT: Duration = Duration::from_secs(60);
 
 impl Peers {
     /// Calls `read` with what this node knows now.
-    pub(super) fn with_census<T>(&self, read: impl FnOnce(&Census<'_, String>) -> T) -> T {
+    pub(in crate::peers) fn with_census<T>(
+        &self,
+        read: impl FnOnce(&Census<'_, String>) -> T,
+    ) -> T {
         let (identity, status) = (&self.shared.identity, self.status());
         let own = Report {
             incarnation: self.shared.own,

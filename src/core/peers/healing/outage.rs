@@ -40,7 +40,7 @@ impl Peers {
             return Some(incompatible.to_string());
         }
         if census.own.cluster.is_none() {
-            return Some(self.without_cluster(config));
+            return Some(self.without_cluster(census, config));
         }
         if let (Step::Wait(_), Some(rival)) = (step, census.rival()) {
             return Some(replaced_by(rival));
@@ -51,6 +51,9 @@ impl Peers {
         let holder = census.lease().and_then(Lease::cluster);
         if config.heals && !is_new && holder.is_some_and(|it| Some(it) != census.own.cluster) {
             return Some(format!("the Lease names another cluster; {}", self.after_lease(step)));
+        }
+        if let (Step::Stay, Some(error)) = (step, self.error_of_api()) {
+            return Some(format!("{cause}; it continues when the API server answers ({error})"));
         }
         let has_served = self.shared.healing.serves_since.lock().is_some();
         let remedy = match step {
@@ -83,6 +86,12 @@ impl Peers {
         Some(format!("{cause}; {remedy}"))
     }
 
+    /// Why the Lease cannot be read, if this node needs it.
+    fn error_of_api(&self) -> Option<String> {
+        let error = self.shared.healing.lookup_error.lock().clone();
+        error.filter(|_| self.takes_lease() && self.healing_status().heals)
+    }
+
     fn after_lease(&self, step: &Step<String>) -> String {
         // A node that has just stopped is not ready at once.
         if let Step::Wait(obstacle) = step
@@ -93,7 +102,7 @@ impl Peers {
         "the nodes join that one, or heal if more than half of the pods answer".to_owned()
     }
 
-    fn without_cluster(&self, config: &HealingConfig) -> String {
+    fn without_cluster(&self, census: &Census<'_, String>, config: &HealingConfig) -> String {
         if let Some(outage) = self.reachable().find(|peer| peer.cluster.is_some()) {
             return format!(
                 "this node has no cluster, and that of node {} grants nothing; `turnstile status` \
@@ -101,7 +110,20 @@ impl Peers {
                 self.shared.names.describe(outage.incarnation.node)
             );
         }
-        let (seen, expect) = (self.reachable().count() + 1, config.expect);
+        if let Some(error) = self.error_of_api() {
+            return format!(
+                "there is no cluster yet, and founding one needs the API server ({error})"
+            );
+        }
+        let silent: Vec<_> = census.in_doubt().collect();
+        if census.lease().is_some_and(|lease| !lease.is_vacant()) && !silent.is_empty() {
+            return format!(
+                "this node cannot reach the pods that may hold the Lease ({}): let network policies \
+                 open the port for peers, or delete the pods of dead machines",
+                named(silent)
+            );
+        }
+        let (seen, expect) = (self.reachable().count() + 1, census.founders_needed(config.expect));
         if seen >= expect.get() {
             return format!("there is no cluster yet, and {seen} nodes are founding one");
         }

@@ -7322,7 +7322,7 @@ pub struct Examination {
     /// True if it considers itself the leader.
     #[prost(bool, tag = "8")]
     pub is_leader: bool,
-    /// True if its log ends with its process.
+    /// True if its log ends with its process, or with its pod.
     #[prost(bool, tag = "9")]
     pub is_in_memory: bool,
     /// True if its release knows a newer level than the cluster has.
@@ -7346,6 +7346,9 @@ pub struct Examination {
     /// What the node has been waiting for, if its disk or its commits hang. For people.
     #[prost(string, optional, tag = "16")]
     pub stall: ::core::option::Option<::prost::alloc::string::String>,
+    /// Why its settings file is not in force, for people.
+    #[prost(string, optional, tag = "17")]
+    pub settings_problems: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The result of a node's last attempt to save the checkpoint.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

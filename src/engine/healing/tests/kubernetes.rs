@@ -2,7 +2,8 @@
 //!
 //! A phase begins with the Lease: `-` unused, `own` or `other` for its holder, and `(own)` or
 //! `(other)` if that has released it. There are two more letters: `w` is a pod that is not ready
-//! and refuses connections, and `Y` one that has ended.
+//! and refuses connections, and `Y` one that has ended. After the Lease, `+` is a further write by
+//! its holder, and `?` the claim of another founder.
 
 use super::*;
 
@@ -28,7 +29,11 @@ fn watched<T: PartialEq>(
     let mut ended = BTreeMap::new();
     changes_with(DELAY, ttl, &pings, |census| {
         let (lease, pods) = steps.next().unwrap();
-        let lease = match lease {
+        let version = LeaseVersion {
+            transitions: lease.ends_with('+').into(),
+            founder: lease.ends_with('?').then_some(NodeId::new(99)),
+        };
+        let lease = match lease.trim_end_matches(['+', '?']) {
             "own" => Lease::Held(OWN),
             "other" => Lease::Held(OTHER),
             "(own)" => Lease::Released(OWN),
@@ -39,7 +44,14 @@ fn watched<T: PartialEq>(
         for address in with('Y') {
             ended.entry(address).or_insert(census.now);
         }
-        let roster = Some(Roster { lease, ended: ended.clone(), unready: with('w').collect() });
+        let roster = Some(Roster {
+            lease,
+            version,
+            ended: ended.clone(),
+            unready: with('w').collect(),
+            restarting: addresses([]),
+            pods: pods.len(),
+        });
         let records = census.records.map(|records| Records { roster, ..records.clone() });
         decide(Census { records: records.as_ref(), ..census })
     })
@@ -231,4 +243,44 @@ fn a_node_has_witnessed_the_end_of_its_cluster_if_no_pod_was_out_of_sight() {
         });
         (case, witnessed, Some(rest.map(<[_]>::to_vec)))
     }));
+}
+
+#[test]
+fn a_node_founds_a_cluster_at_once_only_if_no_other_can_exist() {
+    let cases: [(&str, History<'_>, _); 7] = [
+        ("a single pod", &[(30, "- o")], Some(0)),
+        ("an orderly end", &[(30, "(other) oss")], Some(0)),
+        ("the holder's pods are gone", &[(30, "other ou")], Some(0)),
+        ("the holder may be slow", &[(30, "other ous")], Some(8)),
+        ("the holder may be as many", &[(30, "other os")], None),
+        ("the founder has died", &[(30, "-? ou")], Some(8)),
+        ("the founder has taken the Lease", &[(5, "-? ous"), (30, "other+ ous")], Some(13)),
+    ];
+    assert_rows(cases.into_iter().map(|(name, history, expected)| {
+        let mut candidacy = Candidacy::default();
+        let claims = watched(0, history, |census| candidacy.claim(&census).is_some());
+        (name, claims.into_iter().find_map(|(second, may)| may.then_some(second)), expected)
+    }));
+}
+
+#[test]
+fn a_lapsed_holder_resumes_only_after_its_fence() {
+    let cases = [
+        ("the fence lands", 0, "own+ omms", true),
+        ("the fence is lost", 0, "own omms", false),
+        ("another cluster has written first", 0, "other+ omms", false),
+        ("a cluster with DNS may have granted", 60, "own+ omms", false),
+    ];
+    assert_rows(cases.into_iter().map(|(name, ttl, last, expected)| {
+        let history = [(2, "own ommm"), (100, "own !omms"), (3, "own omms"), (2, last)];
+        let held =
+            mandates((LEADS, Predecessor::Unknown, ttl), &history, |it| it.until().is_some());
+        (name, held.last().unwrap().1, expected)
+    }));
+}
+
+#[test]
+fn a_fence_makes_the_wait_of_a_successor_begin_again() {
+    let history = [(30, "other oms"), (200, "other+ oms")];
+    assert_eq!(taking((INHERITS, Predecessor::MayRun, 0), &history), Some((30 + 71, false)));
 }

@@ -73,6 +73,8 @@ pub struct Gate {
     /// `None` if all callers may do everything.
     pub(crate) access: Option<Access>,
     pub(crate) origins: AllowedOrigins,
+    /// The name in the certificates of nodes.
+    pub(crate) peer_name: Option<String>,
 }
 
 /// The gate in front of one route.
@@ -85,6 +87,15 @@ struct Guard {
 }
 
 impl Gate {
+    /// Whether this is `turnstile doctor` with a node's certificate. The port for peers would give
+    /// that caller the same facts.
+    fn is_diagnosis_by_node(&self, request: &Request) -> bool {
+        self.peer_name.as_ref().is_some_and(|name| {
+            request.uri().path() == "/turnstile.v1.RecoveryService/Diagnose"
+                && request.extensions().get().is_some_and(|ClientNames(names)| names.contains(name))
+        })
+    }
+
     /// Lets only callers with this role reach a handler.
     pub(super) fn guard<S: Clone + Send + Sync + 'static>(
         self: &Arc<Self>,
@@ -114,7 +125,7 @@ impl Guard {
         request: &Request,
     ) -> Result<Option<AuthorizedCaller>, Problem> {
         let needed = self.needs.unwrap_or_else(|| rules::of_grpc(request.uri(), request.headers()));
-        if needed == Needed::Nothing {
+        if needed == Needed::Nothing || self.gate.is_diagnosis_by_node(request) {
             return Ok(None);
         }
         if request.extensions().get().is_some_and(|arrival: &Arrival| arrival.is_of_other_user) {

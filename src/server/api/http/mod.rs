@@ -22,7 +22,7 @@ mod observe;
 #[cfg(test)]
 #[cfg(feature = "openapi")]
 mod openapi;
-mod operations;
+pub(super) mod operations;
 mod overview;
 mod page;
 mod permit;

@@ -14,7 +14,8 @@ use serde::Serialize;
 
 use super::routes::{Route, route};
 use super::{HttpState, Shared};
-use crate::admin::{NotReady, Recovery};
+use crate::admin::{Admin, NotReady, Recovery};
+use crate::api::MetricsRenderer;
 use crate::clock;
 use crate::events;
 use crate::serving::{HttpError, Problem};
@@ -58,12 +59,12 @@ pub(super) const ROUTES: &[Route] = &[
 const GAUGES_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A response in plain text, with its `Content-Type`.
-pub(super) type Text = ([(HeaderName, &'static str); 1], String);
+pub(in crate::api) type Text = ([(HeaderName, &'static str); 1], String);
 
 /// The answer to a health check that has passed.
 #[derive(Debug, Serialize)]
 #[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
-struct Healthy {
+pub(in crate::api) struct Healthy {
     #[cfg_attr(feature = "openapi", schemars(extend("const" = "ok")))]
     status: &'static str,
 }
@@ -74,7 +75,7 @@ pub(in crate::api) fn startup_routes(recovery: Recovery) -> Router {
     Router::new().route("/livez", get(ok)).fallback(starting)
 }
 
-async fn ok() -> Json<Healthy> {
+pub(in crate::api) async fn ok() -> Json<Healthy> {
     Json(Healthy { status: "ok" })
 }
 
@@ -82,7 +83,7 @@ async fn description() -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "application/json")], include_str!("openapi.json"))
 }
 
-fn starting(recovery: &Recovery) -> Problem {
+pub(in crate::api) fn starting(recovery: &Recovery) -> Problem {
     let message = "the node is starting: it opens its log and joins its cluster";
     Problem::unavailable("STARTING", message.to_owned()).with_outage(recovery.outage())
 }
@@ -92,12 +93,22 @@ async fn ready(State(shared): State<HttpState>) -> Result<Json<Healthy>, HttpErr
     if *draining.borrow() {
         return Err(Problem::draining().into());
     }
-    admin.ready().map_err(|error| not_ready(&error).with_outage(admin.outage()))?;
+    check_ready(admin)?;
     Ok(ok().await)
 }
 
+pub(in crate::api) fn check_ready(admin: &Admin) -> Result<(), Problem> {
+    admin.ready().map_err(|error| not_ready(&error).with_outage(admin.outage()))
+}
+
 async fn metrics(State(shared): State<HttpState>) -> Result<Text, HttpError> {
-    let Shared { admin, metrics: renderer, .. } = &*shared;
+    render_metrics(&shared.admin, shared.metrics.as_ref()).await
+}
+
+pub(in crate::api) async fn render_metrics(
+    admin: &Admin,
+    renderer: Option<&MetricsRenderer>,
+) -> Result<Text, HttpError> {
     let Some(renderer) = renderer else {
         let message =
             "this server was started without metrics; its program must call `with_metrics`";

@@ -42,12 +42,28 @@ pub fn encode_upstream(
 ) -> Result<(UpstreamName, RegisteredUpstream), BadField> {
     let (name, upstream) = parse_upstream(message)?;
     check_target(&upstream.url, config).map_err(|bad| BadField::new("url", bad))?;
+    Ok((name, encode(&upstream)?))
+}
+
+/// Encodes an upstream that a cluster has accepted before. Each forwarded request still checks
+/// whether this node may reach its host.
+///
+/// # Errors
+/// Names the first invalid field.
+pub(crate) fn encode_stored_upstream(
+    message: v1::Upstream,
+) -> Result<(UpstreamName, RegisteredUpstream), BadField> {
+    let (name, upstream) = parse_upstream(message)?;
+    Ok((name, encode(&upstream)?))
+}
+
+fn encode(upstream: &Upstream) -> Result<RegisteredUpstream, BadField> {
     let bytes: Arc<[u8]> = upstream.message.encode_to_vec().into();
     // Only routes and weights can make a definition too long for the ledger.
     let definition = UpstreamDefinition::try_from(bytes).map_err(|bad| {
         BadField::new("routes", format!("{bad}; shorten the paths, or join routes that are alike"))
     })?;
-    Ok((name, RegisteredUpstream { definition, credential_key: upstream.credential_key }))
+    Ok(RegisteredUpstream { definition, credential_key: upstream.credential_key })
 }
 
 /// Decodes an upstream from the ledger.

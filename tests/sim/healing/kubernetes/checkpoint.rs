@@ -16,9 +16,6 @@ use crate::sim::healing::faults::Change;
 use crate::sim::healing::fleet::Fleet;
 use crate::sim::healing::platform::HOLD;
 
-/// How long an empty cluster waits for the Lease before it commits its hold.
-const LEASE_TIMEOUT: Moment = 8 * SECOND;
-
 /// How much of the downtime is not counted, because wall clocks differ.
 const CLOCK_MARGIN: Moment = 2 * SECOND;
 
@@ -37,7 +34,7 @@ impl Fleet {
         if let Some(view) = &node.view {
             let own = Lease::Held(ClusterId(id as u128));
             let named = view.reading.filter(|reading| reading.lease == own);
-            if named.is_none() && self.now < node.first_mandate_at.unwrap() + LEASE_TIMEOUT {
+            if named.is_none() {
                 if self.clusters[id].is_new() {
                     self.commit(id, leader, vec![Command::Tick]);
                 }

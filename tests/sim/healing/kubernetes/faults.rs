@@ -34,14 +34,17 @@ impl Fleet {
         fleet.tell(format!("delay {delay} s, a mesh: {meshed}, cuts reject: {rejects}"));
         if is_split {
             fleet.split();
+        } else if !may_migrate {
+            fleet.expect = NonZeroUsize::MIN;
         }
         fleet
     }
 
-    /// Cuts the first pods into two halves, each of which can found a cluster.
+    /// Cuts the first pods into two halves, each of which has enough nodes for a cluster.
     fn split(&mut self) {
         self.coverage.count(Event::SplitDeploy);
         self.expect = NonZeroUsize::new(2).unwrap();
+        self.api.founds_without_lease = self.random.random_ratio(3, 4);
         self.pods.iter_mut().enumerate().for_each(|(address, pod)| pod.machine = address % 2);
         let until = self.random.random_range(4 * SECOND..=30 * SECOND);
         (self.cut_until[0][1], self.cut_until[1][0]) = (until, until);

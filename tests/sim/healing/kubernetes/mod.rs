@@ -5,12 +5,13 @@
 
 mod checkpoint;
 mod faults;
+mod founding;
 mod speed;
 mod view;
 
 use rand::RngExt as _;
 use turnstile_engine::grant::ClusterId;
-use turnstile_engine::healing::{Lease, Taking};
+use turnstile_engine::healing::{Lease, LeaseVersion, Taking};
 
 use self::checkpoint::Checkpoint;
 pub use self::view::View;
@@ -33,6 +34,8 @@ pub enum Phase {
     Pending,
     Unready,
     Ready,
+    /// The node's container has crashed, and waits for its restart.
+    Restarting,
     Ended,
     Gone,
 }
@@ -64,6 +67,8 @@ pub struct PodList {
     pub listed: Addresses,
     unready: Addresses,
     ended: Addresses,
+    restarting: Addresses,
+    pending: Addresses,
 }
 
 /// The Lease, and how often it has changed.
@@ -72,6 +77,7 @@ struct Reading {
     lease: Lease,
     /// The former value, if the holder has taken it without a wait.
     follows: Option<Lease>,
+    fields: LeaseVersion,
     version: u64,
 }
 
@@ -96,6 +102,8 @@ pub struct Api {
     pub may_migrate: bool,
     /// Whether writes and their answers may be late or lost.
     is_flaky: bool,
+    /// Whether nodes found a cluster by `expect` alone, as those of release 0.3.0 do.
+    pub founds_without_lease: bool,
     pub pods: PodList,
     /// The pods one tick ago, which is what a watch has delivered.
     former_pods: PodList,
@@ -111,9 +119,15 @@ impl Api {
             first_source: None,
             may_migrate: false,
             is_flaky: false,
+            founds_without_lease: false,
             pods: PodList::default(),
             former_pods: PodList::default(),
-            current: Reading { lease: Lease::Unused, follows: None, version: 0 },
+            current: Reading {
+                lease: Lease::Unused,
+                follows: None,
+                fields: LeaseVersion::default(),
+                version: 0,
+            },
             was_lease_deleted: false,
             writes: Vec::new(),
             checkpoint: None,
@@ -125,7 +139,12 @@ impl Api {
     }
 
     fn set(&mut self, lease: Lease) {
-        self.current = Reading { lease, follows: None, version: self.current.version + 1 };
+        let transitions = match lease {
+            Lease::Unused => 0,
+            _ => self.current.fields.transitions + u32::from(!lease.is_vacant()),
+        };
+        let fields = LeaseVersion { transitions, founder: None };
+        self.current = Reading { lease, follows: None, fields, version: self.current.version + 1 };
     }
 }
 
@@ -153,7 +172,9 @@ impl Fleet {
         let pods = PodList {
             listed: with(&[Phase::Unready, Phase::Ready]),
             unready: with(&[Phase::Unready]),
-            ended: with(&[Phase::Ended]),
+            ended: with(&[Phase::Ended, Phase::Restarting]),
+            restarting: with(&[Phase::Restarting]),
+            pending: with(&[Phase::Pending]),
         };
         self.api.former_pods = std::mem::replace(&mut self.api.pods, pods);
         let now = self.now;
@@ -163,7 +184,7 @@ impl Fleet {
 
     fn step_kubelet(&mut self, address: usize) {
         let (now, reaches_api) = (self.now, self.reaches_api(address));
-        let Pod { object, node, .. } = &mut self.pods[address];
+        let Pod { object, node, refuses, .. } = &mut self.pods[address];
         if object.vanishes_at <= now {
             object.phase = Phase::Gone;
             return;
@@ -172,6 +193,10 @@ impl Fleet {
             _ if object.is_deleted => Phase::Ended,
             Some(node) if node.is_ready(now) => Phase::Ready,
             None if object.phase == Phase::Pending && !object.starts_early => Phase::Pending,
+            // The kubelet of a machine that is down reports nothing.
+            None if !object.starts_early && (*refuses || object.phase == Phase::Restarting) => {
+                Phase::Restarting
+            }
             _ => Phase::Unready,
         };
         if phase == object.phase || !reaches_api {
@@ -180,7 +205,7 @@ impl Fleet {
         }
         let lag = || now + self.random.random_range(0..=KUBELET_LAG);
         if *object.reports_at.get_or_insert_with(lag) <= now {
-            if object.phase == Phase::Pending {
+            if matches!(object.phase, Phase::Pending | Phase::Restarting) {
                 object.listed_at = now;
             }
             (object.phase, object.reports_at) = (phase, None);
@@ -240,6 +265,9 @@ impl Fleet {
         let (id, last) = (index(id), self.judge.last_granted.map(|(last, _)| last));
         if last == Some(id) && former == Lease::Unused {
             self.coverage.count(Event::LeaseTakenWhileGranting);
+        }
+        if former == write.lease {
+            self.coverage.count(Event::Fenced);
         }
         self.clusters[id].birth.ignores_ttl |= !write.has_met_dns;
         let is_in_sight = |address: usize| {

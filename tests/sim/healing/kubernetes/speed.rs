@@ -27,7 +27,7 @@ fn steady(mut fleet: Fleet) -> Fleet {
 }
 
 /// Asserts that a condition holds in time. Returns how long that took.
-fn within(seconds: u64, fleet: &mut Fleet, holds: impl Fn(&Fleet) -> bool) -> Moment {
+pub(super) fn within(seconds: u64, fleet: &mut Fleet, holds: impl Fn(&Fleet) -> bool) -> Moment {
     let began = fleet.now;
     while !holds(fleet) {
         assert!(fleet.now < began + seconds * SECOND, "{}", fleet.story.join("\n"));
@@ -47,7 +47,7 @@ fn time_to_start(fleet: &mut Fleet) -> Moment {
     time
 }
 
-fn has_limits(fleet: &Fleet) -> bool {
+pub(super) fn has_limits(fleet: &Fleet) -> bool {
     fleet.clusters[fleet.judge.granting.unwrap()].ledger.policies().iter().count() > 0
 }
 
@@ -94,6 +94,56 @@ fn an_outage_of_the_api_for_10_minutes_causes_no_pause() {
             fleet.tick().unwrap();
             assert_eq!(fleet.judge.granting, Some(0), "{}", fleet.story.join("\n"));
         }
+    }
+}
+
+/// A fleet of five pods whose voters reach neither the API nor the other two pods for ten minutes.
+/// Returns those two.
+fn with_isolated_voters(fleet: &mut Fleet) -> Vec<usize> {
+    let (voters, cut, until) = (fleet.voters(), MACHINES - 1, fleet.now + 600 * SECOND);
+    for (address, pod) in fleet.pods.iter_mut().enumerate() {
+        pod.machine = if voters.has(address) { cut } else { 0 };
+    }
+    (fleet.machines, fleet.names.down_until[cut]) = (1, until);
+    (fleet.cut_until[cut][0], fleet.cut_until[0][cut]) = (until, until);
+    (0..fleet.size).filter(|address| !voters.has(*address)).collect()
+}
+
+#[test]
+fn voters_that_have_stopped_without_the_api_resume_when_it_returns() {
+    for mut fleet in fleets().filter(|fleet| fleet.size == 5).map(steady) {
+        for other in with_isolated_voters(&mut fleet) {
+            fleet.strike(Fault::Pause, other, Moment::MAX, true);
+        }
+        within(130, &mut fleet, |fleet| fleet.judge.granting.is_none());
+        fleet.pass(30 * SECOND).unwrap();
+        fleet.names.down_until.fill(fleet.now);
+        within(2, &mut fleet, |fleet| fleet.judge.granting == Some(0));
+    }
+}
+
+/// The voters see exactly the same as in the test above, which is why they must stop there.
+#[test]
+fn voters_without_the_api_may_have_been_replaced_meanwhile() {
+    for mut fleet in fleets().filter(|fleet| fleet.size == 5).map(steady) {
+        with_isolated_voters(&mut fleet);
+        for _ in 0..3 {
+            fleet.create_pod(None);
+        }
+        within(150, &mut fleet, |fleet| fleet.judge.granting.is_some_and(|id| id > 0));
+        assert!(!fleet.judge.is_excused, "{}", fleet.story.join("\n"));
+    }
+}
+
+#[test]
+fn two_voters_in_a_crash_loop_are_replaced_within_15_seconds() {
+    for mut fleet in fleets().map(steady) {
+        for voter in fleet.voters().iter().take(2) {
+            fleet.strike(Fault::RestartWithoutData, voter, Moment::MAX, true);
+            fleet.pods[voter].starts_at = None;
+        }
+        within(15, &mut fleet, |fleet| fleet.judge.granting.is_some_and(|id| id > 0));
+        assert!(has_limits(&fleet), "{}", fleet.story.join("\n"));
     }
 }
 

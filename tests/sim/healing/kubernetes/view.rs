@@ -54,7 +54,10 @@ impl View {
     fn see(&mut self, pods: PodList, now: Timestamp) {
         let former = std::mem::replace(&mut self.pods, pods);
         self.ended.retain(|address, at| !pods.listed.has(*address) && now < *at + ENDS_ARE_KEPT);
-        let ended = pods.ended.iter().filter(|address| !former.ended.has(*address));
+        let is_news = |it: &usize| {
+            !former.ended.has(*it) || former.restarting.has(*it) != pods.restarting.has(*it)
+        };
+        let ended = pods.ended.iter().filter(is_news);
         self.ended.extend(ended.map(|address| (address, now)));
     }
 
@@ -66,7 +69,17 @@ impl View {
 
     fn roster(&self) -> Option<Roster<usize>> {
         let (ended, unready) = (self.ended.clone(), self.pods.unready.iter().collect());
-        Some(Roster { lease: self.lease()?, ended, unready })
+        let Reading { lease, fields: version, .. } = self.reading?;
+        let PodList { listed, restarting, pending, .. } = self.pods;
+        let pods = (listed.0 | restarting.0 | pending.0).count_ones() as usize;
+        Some(Roster {
+            lease,
+            version,
+            ended,
+            unready,
+            restarting: restarting.iter().collect(),
+            pods,
+        })
     }
 }
 

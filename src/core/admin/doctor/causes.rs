@@ -1,0 +1,51 @@
+//! Leaves one problem for each cause, so that an operator sees what to fix.
+
+use std::collections::BTreeSet;
+
+use super::finding::{Finding, Severity};
+use crate::wire::v1;
+
+/// Removes the facts about a node that another finding about the same node explains.
+pub(super) fn drop_repeated_facts(nodes: &mut [v1::Examination]) {
+    let own = nodes.first().and_then(|own| own.network.as_ref());
+    let silent = own.into_iter().flat_map(|network| &network.silent_replicas);
+    let networks = nodes.iter().filter_map(|it| it.network.as_ref());
+    let running: BTreeSet<u64> = networks.flat_map(|it| it.reached.iter().copied()).collect();
+    // A replica that others reach is cut off, and its failing address shows where.
+    let down: BTreeSet<u64> =
+        silent.clone().map(|it| it.node).filter(|it| !running.contains(it)).collect();
+    let stalled = nodes.iter().filter(|it| it.stall.is_some()).map(|it| &it.description);
+    let named: BTreeSet<String> =
+        silent.map(|it| &it.description).chain(stalled).cloned().collect();
+    for network in nodes.iter_mut().filter_map(|it| it.network.as_mut()) {
+        network.excluded.retain(|it| !named.contains(&it.description));
+        network.failing.retain(|it| {
+            it.is_calling
+                || it.is_incompatible
+                || it.is_duplicate
+                || it.node.is_none_or(|node| !down.contains(&node))
+        });
+    }
+}
+
+/// Removes the findings that only follow from a problem which is reported, too.
+pub(super) fn drop_consequences(findings: &mut Vec<Finding>) {
+    let problems: Vec<Finding> =
+        findings.iter().filter(|it| it.severity == Severity::Problem).cloned().collect();
+    findings.retain(|finding| !problems.iter().any(|cause| explains(cause, finding)));
+}
+
+fn explains(cause: &Finding, finding: &Finding) -> bool {
+    let names_subject = finding
+        .subject
+        .as_ref()
+        .is_some_and(|subject| cause.text.contains(subject) || cause.remedy.contains(subject));
+    match (cause.kind, finding.kind) {
+        ("outage" | "starting" | "cut", "nodeDown") => names_subject,
+        ("lookupFails", "checkpointFails") => {
+            finding.subject.as_ref().is_some_and(|it| it.starts_with("secret:"))
+        }
+        ("checkpointFails", "longWindows") | ("stopsForSafety", "silentAddress") => true,
+        _ => false,
+    }
+}

@@ -1,0 +1,80 @@
+//! Resumes the ledger of a cluster that has ended, in a new cluster with a log of its own.
+//!
+//! Promises: ledger time continues, so the permits and tickets of the previous cluster stay valid.
+//! No member and no log index of that cluster is taken over.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::account::Account;
+use super::accounts::Accounts;
+use super::{LedgerSnapshot, Restore, Setting, StateEntry};
+use crate::grant::LogIndex;
+
+/// Stands for the entries of the previous log. Every change by the new cluster comes later.
+const PREVIOUS_LOG: LogIndex = LogIndex(1);
+
+/// Which accounts a part of a snapshot has. Every part has all that operators and files have set.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Extent {
+    /// Those with a declared pause.
+    Settings,
+    /// Also those with holds, or with estimates that can be reconciled.
+    OpenPermits,
+}
+
+impl LedgerSnapshot {
+    /// A part of the snapshot. `None` if it would have more than `max_accounts`.
+    #[must_use]
+    pub fn part(&self, extent: Extent, max_accounts: usize) -> Option<Self> {
+        let is_open = |account: &Account| {
+            extent == Extent::OpenPermits && account.has_open_permits(self.head.now)
+        };
+        let mut accounts = Accounts::default();
+        for (key, account) in self.accounts.unordered() {
+            if is_open(account) || self.head.declared.pause(key).is_some() {
+                accounts.get_or_default(key).clone_from(account);
+                if accounts.len() > max_accounts {
+                    return None;
+                }
+            }
+        }
+        Some(Self { head: self.head.clone(), upstreams: self.upstreams.clone(), accounts })
+    }
+
+    /// Whether this snapshot has the state behind an entry of the same ledger's export.
+    #[must_use]
+    pub fn covers(&self, entry: &StateEntry) -> bool {
+        match entry {
+            StateEntry::Charges(key, _)
+            | StateEntry::Setting { setting: Setting::Pause(key, _), .. } => {
+                self.accounts.get(key).is_some()
+            }
+            StateEntry::Setting { .. } => true,
+        }
+    }
+
+    /// Whether settings files have declared anything.
+    #[must_use]
+    pub fn has_declared_entries(&self) -> bool {
+        self.head.declared.has_entries()
+    }
+
+    /// The changes that make `new` continue this ledger after a downtime. No node may have joined
+    /// the new ledger. Applying the changes again does no harm until one has.
+    pub fn resume_in(
+        mut self,
+        new: &Self,
+        downtime: Duration,
+    ) -> impl Iterator<Item = Restore> + use<> {
+        let saved = std::mem::replace(&mut self.head, new.head.clone());
+        let head = &mut self.head;
+        (head.now, head.hold) = (saved.now + downtime, None);
+        (head.policies, head.declared) = (saved.policies, saved.declared);
+        head.policies.renumber(PREVIOUS_LOG);
+        self.upstreams.renumber(PREVIOUS_LOG);
+        Arc::make_mut(&mut head.declared).forget_nodes();
+        Arc::make_mut(&mut head.imported).add_earlier(&saved.imported);
+        self.into_chunks().map(|chunk| Restore { changed: vec![chunk], removed: Vec::new() })
+    }
+}

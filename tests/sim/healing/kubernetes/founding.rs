@@ -1,0 +1,71 @@
+//! The choice of a founder by the Lease, in fleets of any size.
+
+use std::num::NonZeroUsize;
+
+use rand::SeedableRng as _;
+use rand::rngs::StdRng;
+use rand::seq::SliceRandom as _;
+use turnstile_engine::healing::{Census, DEFAULT_DELAY};
+use turnstile_engine::membership::HAND_OVER_TIMEOUT;
+
+use super::Source;
+use super::speed::{has_limits, within};
+use crate::sim::clock::{SECOND, nanos};
+use crate::sim::healing::fleet::Fleet;
+
+impl Fleet {
+    fn census(&self, address: usize) -> Census<'_, usize> {
+        let (node, own) = (self.node(address), self.report(address));
+        let (now, records) = (node.clock.at(self.now), node.records.as_ref());
+        Census { now, own, records, contacts: &node.contacts }
+    }
+
+    pub fn founders_needed(&self, address: usize) -> usize {
+        self.census(address).founders_needed(self.expect).get()
+    }
+
+    /// Claims the founding in the Lease, if the node needs that. The answer may be lost.
+    pub fn wins_founding(&mut self, address: usize) -> bool {
+        if self.node(address).view.is_none() || self.api.founds_without_lease {
+            return true;
+        }
+        let (mut candidacy, current) = (self.node(address).candidacy, self.api.current);
+        let read = candidacy.claim(&self.census(address));
+        self.node_mut(address).candidacy = candidacy;
+        if read != Some((current.lease, current.fields)) || !self.reaches_api(address) {
+            return false;
+        }
+        self.api.current.fields.founder = Some(self.pods[address].storage.id);
+        self.api.current.version += 1;
+        self.lag_of_api().is_some()
+    }
+
+    fn scale_to(&mut self, size: usize) {
+        self.tell(format!("SCALING to {size}"));
+        let mut pods: Vec<_> = self.wanted(|_| true).iter().collect();
+        pods.shuffle(&mut self.random);
+        for _ in pods.len()..size {
+            self.create_pod(None);
+        }
+        for surplus in pods.into_iter().skip(size) {
+            self.terminate(surplus, nanos(HAND_OVER_TIMEOUT));
+        }
+        self.size = size;
+    }
+}
+
+#[test]
+fn scaling_through_zero_founds_one_cluster_at_a_time_and_forgets_nothing() {
+    for seed in 1..=40 {
+        let mut fleet = Fleet::with(StdRng::seed_from_u64(seed), 0, 0, nanos(DEFAULT_DELAY));
+        fleet.deploy_with(Source::Kubernetes);
+        fleet.expect = NonZeroUsize::new(if seed % 2 == 0 { 1 } else { 3 }).unwrap();
+        for (size, founded) in [(1, 1), (12, 1), (1, 1), (0, 1), (4, 2), (0, 2), (12, 3)] {
+            fleet.scale_to(size);
+            within(8, &mut fleet, |fleet| size == 0 || fleet.is_settled());
+            fleet.pass(20 * SECOND).unwrap();
+            let is_whole = (size == 0 || has_limits(&fleet)) && !fleet.judge.has_exceeded;
+            assert!(is_whole && fleet.clusters.len() == founded, "{}", fleet.story.join("\n"));
+        }
+    }
+}
