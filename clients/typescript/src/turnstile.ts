@@ -144,20 +144,31 @@ export class Turnstile extends Throttler {
    * `TURNSTILE_NODES` is set.
    *
    * Resolves when the node has joined its cluster. If that takes more than a few seconds, the
-   * logger gets a warning with the node's reason.
+   * logger gets a warning with the node's reason. With `wait: false`, it resolves as soon as the
+   * node has accepted its settings, and calls wait for the cluster instead.
    *
    * @throws Error if the `turnstile` program is missing, or the node does not start.
    */
   static async embedded(
     settings: NodeSettings = {},
-    { logger, maxWaiting }: Pick<TurnstileOptions, "logger" | "maxWaiting"> = {},
+    {
+      logger,
+      maxWaiting,
+      wait = true,
+    }: { readonly wait?: boolean | undefined } & Pick<
+      TurnstileOptions,
+      "logger" | "maxWaiting"
+    > = {},
   ): Promise<Turnstile> {
     // A wrong option must not leave a node running.
     parseMaxWaiting(maxWaiting);
     const flags = { ...defaults(settings), ...settings };
     const options = {
       binary: findBinary(),
-      flags: Object.entries(flags).map(([name, value]) => `--${kebabCase(name)}=${String(value)}`),
+      flags: [
+        ...Object.entries(flags).map(([name, value]) => `--${kebabCase(name)}=${String(value)}`),
+        ...(wait ? [] : ["--announce-early"]),
+      ],
       env: process.env,
       logs: true,
       handsOver: true,

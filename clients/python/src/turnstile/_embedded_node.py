@@ -33,7 +33,7 @@ class EmbeddedNode(OwnNode):
     free, because forked processes can't learn another.
     """
 
-    def __init__(self, settings: Mapping[str, object], log: ClientLog) -> None:
+    def __init__(self, settings: Mapping[str, object], log: ClientLog, *, waits: bool = True) -> None:
         """Raises ``FileNotFoundError`` if there is no program."""
         self._listen = str(settings.get("listen", variable("TURNSTILE_LISTEN"))).strip()
         self._host, _, port = self._listen.rpartition(":")
@@ -42,7 +42,8 @@ class EmbeddedNode(OwnNode):
         self._log = log
         if self._chooses_port:
             settings = {name: value for name, value in settings.items() if name != "listen"}
-        super().__init__(settings_as_flags(settings), os.environ)
+        early = [] if waits else ["--announce-early"]
+        super().__init__([*settings_as_flags(settings), *early], os.environ)
         self._without_port = self._command
 
     def _start(self) -> None:

@@ -107,6 +107,7 @@ class Turnstile(BlockingThrottling):
         supersede: bool = True,
         uuid_ids: bool = False,
         max_waiting: int = DEFAULT_MAX_WAITING,
+        wait: bool = True,
         **settings: object,
     ) -> Turnstile:
         """Starts a node that belongs to this process, and creates its client.
@@ -122,7 +123,8 @@ class Turnstile(BlockingThrottling):
         also in forked processes, unless ``TURNSTILE_NODES`` is set.
 
         Blocks until the node has joined its cluster. If that takes more than a few seconds, the
-        logger gets a warning with the node's reason.
+        logger gets a warning with the node's reason. With ``wait=False``, it returns as soon as the
+        node has accepted its settings, and calls wait for the cluster instead.
 
         Raises ``FileNotFoundError`` if the ``turnstile`` program is missing, and
         :class:`~turnstile.Unavailable` if the node does not start.
@@ -141,7 +143,7 @@ class Turnstile(BlockingThrottling):
             settings["listen"] = "127.0.0.1:0"
         if is_set("peers") and not is_set("peer_listen"):
             settings["peer_listen"] = "0.0.0.0:7978"
-        node = EmbeddedNode(settings, ClientLog(logger))
+        node = EmbeddedNode(settings, ClientLog(logger), waits=wait)
         try:
             node.address()
         except BaseException:
