@@ -53,7 +53,7 @@ smoke-packages: $(SMOKE) typescript-client
 
 .PHONY: smoke-kubernetes
 smoke-kubernetes: $(KUBERNETES_BINARY) clients/python/.venv/installed kubernetes-programs
-	$(KUBERNETES_TESTS) -n 4 test_days.py test_embedded.py test_targets.py -k "not (force or replaced)"
+	$(KUBERNETES_TESTS) -n 4 test_days.py test_embedded.py test_peer_key.py test_targets.py -k "not (force or replaced)"
 
 # All stored data and names, and the previous Python clients with today's node. No release is compiled.
 .PHONY: smoke-upgrade

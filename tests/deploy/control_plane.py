@@ -21,7 +21,7 @@ from manifests import Resource
 from programs import PATIENCE_SECONDS, find, run
 
 PROGRAMS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl")
-CONTROLLERS = "deployment,replicaset,statefulset,serviceaccount"
+CONTROLLERS = "deployment,replicaset,statefulset,serviceaccount,serviceaccount-token,disruption"
 
 
 class ControlPlane:
@@ -69,10 +69,17 @@ class ControlPlane:
         )
         wait_until(self._is_ready, 2 * PATIENCE_SECONDS, "the API server")
 
-    def start_controllers(self) -> None:
+    def start_controllers(self, *, schedules: bool = True) -> None:
         common = ("--kubeconfig=kubeconfig", "--secure-port=0", "--leader-elect=false")
-        self._start("kube-controller-manager", *common, f"--controllers={CONTROLLERS}")
-        self._start("kube-scheduler", *common)
+        self._start(
+            "kube-controller-manager",
+            *common,
+            f"--controllers={CONTROLLERS},garbagecollector",
+            "--service-account-private-key-file=key",
+            "--root-ca-file=apiserver.crt",
+        )
+        if schedules:
+            self._start("kube-scheduler", *common)
 
     def stop(self) -> None:
         for process in self._processes.values():

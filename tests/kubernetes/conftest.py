@@ -19,6 +19,7 @@ from fleet import Fleet
 from namespace import Namespace
 from programs import find
 from relay import Relay
+from workload import Workload
 
 NEEDED = (*PROGRAMS, "helm", "openssl")
 FLEETS_AT_A_TIME = 2
@@ -43,6 +44,8 @@ def pytest_sessionstart(session: pytest.Session) -> None:
         config.add_cleanup(folder.cleanup)
         config.add_cleanup(plane.stop)
         plane.start()
+        if IS_LONG:
+            plane.start_controllers(schedules=False)
         certificate = str(plane.certificate)
         config.stash[API] = {"url": plane.server, "token": plane.token, "certificate": certificate}
 
@@ -91,6 +94,12 @@ def namespace(api: Api) -> Namespace:
 @pytest.fixture
 def fleet(namespace: Namespace, tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Fleet]:
     with Fleet(namespace, tmp_path, size=1 if has_one_pod(request.node) else 4) as created:
+        yield created
+
+
+@pytest.fixture
+def workload(api, tmp_path):
+    with Workload(api, tmp_path) as created:
         yield created
 
 

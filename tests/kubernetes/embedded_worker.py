@@ -5,7 +5,8 @@ import sys
 
 from turnstile import Connection, RateLimit, Turnstile
 
-with Turnstile.embedded(os.environ.pop("TURNSTILE_PEERS")) as client:
+with Turnstile.embedded(os.environ.pop("TURNSTILE_PEERS"), wait=False) as client:
+    print("the worker has started", flush=True)
     client.acquire(Connection("crm", "worker", rate_limit=RateLimit(100, window_seconds=60)))
     print("the worker has a slot", flush=True)
     sys.stdin.read()

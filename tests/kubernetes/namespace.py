@@ -19,8 +19,11 @@ _VALUES = ("insecure=true", "discovery=kubernetes", "persistence.enabled=false")
 _INSTALLED = ("ServiceAccount", "Role", "RoleBinding", "Service", "Secret")
 _GROUPS = {
     "endpointslices": "discovery.k8s.io",
+    "deployments": "apps",
     "leases": "coordination.k8s.io",
     "localsubjectaccessreviews": "authorization.k8s.io",
+    "networkpolicies": "networking.k8s.io",
+    "poddisruptionbudgets": "policy",
     "rolebindings": "rbac.authorization.k8s.io",
     "roles": "rbac.authorization.k8s.io",
 }
@@ -94,10 +97,10 @@ class Namespace:
             what=f"the rule {rule}",
         )
 
-    def token(self, kind: str, name: str) -> str:
-        """A token of the chart's account. It is valid while the named Pod or Secret exists."""
+    def token(self, kind: str, name: str, account: str | None = None) -> str:
+        """A token, by default of the chart's account. It is valid while the named object exists."""
         bound = {"apiVersion": "v1", "kind": kind, "name": name}
-        path = self.path("serviceaccounts", f"{self.account}/token")
+        path = self.path("serviceaccounts", f"{account or self.account}/token")
         issued = self.api.call("POST", path, {"spec": {"boundObjectRef": bound}})
         return str(issued["status"]["token"])
 

@@ -49,7 +49,33 @@ class Site:
     zone: str | None = None
 
 
-class Pod:
+class NodeCalls:
+    """Calls the node of a pod, as its worker does."""
+
+    node: NodeProcess
+
+    def call(
+        self, method: str, path: str, body: Resource | None = None, within: float = PATIENCE
+    ) -> tuple[int, Any]:
+        """The status and the JSON of the node's answer, or 0 without one."""
+        with (
+            closing(HTTPConnection(self.node.address, timeout=within)) as connection,
+            suppress(OSError, HTTPException),
+        ):
+            text = None if body is None else json.dumps(body)
+            connection.request(method, path, text, {"Content-Type": "application/json"})
+            response = connection.getresponse()
+            content = response.read()
+            return response.status, json.loads(content) if content.startswith(b"{") else {}
+        return 0, {}
+
+    def status(self) -> Resource:
+        """The cluster as the node sees it, or nothing."""
+        code, status = self.call("GET", "/v1/cluster")
+        return status if code == 200 else {}
+
+
+class Pod(NodeCalls):
     """Creates the Pod object. Its node runs from `start` on."""
 
     def __init__(self, namespace: Namespace, name: str, site: Site, folder: Path) -> None:
@@ -151,26 +177,6 @@ class Pod:
         self._remove()
         if not self.node.is_running:
             self._in_background(self._fall_silent, REFUSES_SECONDS)
-
-    def call(
-        self, method: str, path: str, body: Resource | None = None, within: float = PATIENCE
-    ) -> tuple[int, Any]:
-        """The status and the JSON of the node's answer, or 0 without one."""
-        with (
-            closing(HTTPConnection(self.site.ip, self.site.port, timeout=within)) as connection,
-            suppress(OSError, HTTPException),
-        ):
-            text = None if body is None else json.dumps(body)
-            connection.request(method, path, text, {"Content-Type": "application/json"})
-            response = connection.getresponse()
-            content = response.read()
-            return response.status, json.loads(content) if content.startswith(b"{") else {}
-        return 0, {}
-
-    def status(self) -> Resource:
-        """The cluster as the node sees it, or nothing."""
-        code, status = self.call("GET", "/v1/cluster")
-        return status if code == 200 else {}
 
     def close(self) -> None:
         """Ends the node and the kubelet, and prints the log."""

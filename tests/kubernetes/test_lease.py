@@ -63,6 +63,7 @@ def test_a_rollout_from_dns_has_no_pause_and_ends_with_the_lease(
         fleet.settings = settings | {
             "TURNSTILE_PEERS": f"dns:pods.test.:{fleet.namespace.peer_port}",
             "TURNSTILE_NAMESERVER": server,
+            "TURNSTILE_EXPECT": "3",
             # With DNS, the first deploy would wait.
             "TURNSTILE_COLD_START_HOLD": "0s",
         }

@@ -1,4 +1,5 @@
-# helm install workers deploy/helm/connectors-worker --dependency-update
+# helm install workers deploy/helm/connectors-worker --dependency-update \
+#     --set turnstile.profile=standard
 apiVersion: v2
 name: connectors-worker
 description: An example of workers with a Turnstile node in each pod

@@ -3,7 +3,7 @@ image: connectors-worker
 
 # The library's values.yaml has all keys.
 turnstile:
-  # `kubernetes` is recommended. It adds a Role.
-  discovery: dns
+  # Use `standard` for a new installation.
+  profile: legacy
   settings: |
     log_format = "json"

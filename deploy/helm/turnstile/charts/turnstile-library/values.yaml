@@ -1,7 +1,12 @@
 # The defaults of the sidecar. Change them under the key `turnstile` of your own values.
 
+# Use `standard` for a new installation. It adds a sidecar that is secure by itself, and leaves the
+# rest of the Deployment unchanged. It ignores `expect`, `discovery`, `insecure` and
+# `tolerationSeconds`. `legacy` is the default, because existing installations rely on it.
+profile: legacy
+
 # How many nodes found the cluster. 0 means a majority of the Deployments' replicas. With an
-# autoscaler, set it to more than half of the pods that may start together.
+# autoscaler and DNS, set it to more than half of the pods that may start together.
 expect: 0
 
 # How the nodes find each other: `dns`, or `kubernetes`, which is recommended and adds a Role.
@@ -31,6 +36,7 @@ settingsConfigMap: ""
 # More variables of the node's container, as in a pod.
 env: []
 
+# The profile `standard` adapts these defaults to the pod's class of service. It keeps other values.
 resources:
   requests: {cpu: 50m, memory: 64Mi}
   limits: {memory: 1Gi}
@@ -41,9 +47,16 @@ gatewayBufferBytes: 0
 clusterDomain: cluster.local
 networkPolicy:
   enabled: true
-  # The pods that reach port 7878, such as Prometheus, as in the `from` of a NetworkPolicy.
-  # Containers of the same pod always reach it.
+  # Set this if the namespace denies incoming traffic by default. The policy then opens only the
+  # nodes' ports. Otherwise `standard` has no policy, and that of `legacy` opens all other ports.
+  defaultDeny: false
+  # The pods that reach the metrics, as in the `from` of a NetworkPolicy. Their port is 7879, or
+  # with `legacy` the public port 7878.
   clients: []
+
+# Whether to add a PodDisruptionBudget. By default, only `legacy` does. A pod that has two budgets
+# cannot be evicted.
+disruptionBudget: null
 
 # How long the pods of a dead machine wait for their replacement, unless the Deployment has its own
 # tolerations for that. Kubernetes' default is 300.

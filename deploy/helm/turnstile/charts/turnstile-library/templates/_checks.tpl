@@ -4,7 +4,12 @@
 {{- if ne (empty .tlsSecret) (empty .accessSecret) -}}
 {{- fail "only one of tlsSecret and accessSecret is set: nodes need TLS and roles, so set both" -}}
 {{- end -}}
-{{- if not (or .tlsSecret .insecure) -}}
+{{- if include "turnstile.isStandard" . -}}
+{{- if .tlsSecret -}}
+{{- fail (print "tlsSecret is set, but with the profile standard the nodes generate their own key "
+  "and serve only their pod: remove tlsSecret and accessSecret, or set profile=legacy") -}}
+{{- end -}}
+{{- else if not (or .tlsSecret .insecure) -}}
 {{- fail (print "other pods reach the nodes, which needs TLS and roles: set tlsSecret and "
   "accessSecret, or insecure=true if only trusted pods reach them") -}}
 {{- end -}}

@@ -36,6 +36,9 @@ spec:
   selector: {{ include "turnstile.selector" . }}
   ports:
     - {name: peers, port: 7978}
+{{- $isStandard := include "turnstile.isStandard" .values }}
+{{- $budget := .values.disruptionBudget }}
+{{- if ternary (not $isStandard) $budget (kindIs "invalid" $budget) }}
 ---
 # Draining a machine takes one node at a time, so that a majority of the voters stays.
 apiVersion: policy/v1
@@ -47,6 +50,7 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels: {{ include "turnstile.selector" . }}
+{{- end }}
 {{- if not .values.settingsConfigMap }}
 ---
 # Exists also without settings, so that the first ones replace no pod.
@@ -58,9 +62,10 @@ metadata:
 data:
   turnstile.toml: {{ toJson (.values.settings | default "") }}
 {{- end }}
-{{- if .values.networkPolicy.enabled }}
+{{- $denies := .values.networkPolicy.defaultDeny }}
+{{- if and .values.networkPolicy.enabled (or $denies (not $isStandard)) }}
 ---
-# Only nodes reach port 7978, and only clients port 7878. Other ports of the pods stay open.
+# Only nodes reach port 7978, and only clients the port with the metrics.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -79,12 +84,15 @@ spec:
     {{- if or .values.networkPolicy.clients .servesAllPods }}
     - from: {{ toJson (.values.networkPolicy.clients | default list) }}
       ports:
-        - port: 7878
+        - port: {{ if $isStandard }}7879{{ else }}7878{{ end }}
     {{- end }}
+    {{- if not $denies }}
+    # A pod's first policy would close its other ports.
     - ports:
         - {port: 1, endPort: 7877}
         - {port: 7879, endPort: 7977}
         - {port: 7979, endPort: 65535}
         - {protocol: UDP}
+    {{- end }}
 {{- end }}
 {{- end }}

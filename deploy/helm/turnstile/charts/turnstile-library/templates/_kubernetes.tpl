@@ -7,7 +7,7 @@ the two conditions also work without theirs.
 
 {{- /* Takes the values. It is empty if the nodes find each other by DNS. */}}
 {{- define "turnstile.usesKubernetes" -}}
-{{- if eq (toString .discovery) "kubernetes" }}true{{ end -}}
+{{- if or (eq (toString .discovery) "kubernetes") (include "turnstile.isStandard" .) }}true{{ end -}}
 {{- end }}
 
 {{- /* Takes the cluster. The name of its Secret, which is empty if it saves no checkpoint. */}}
@@ -25,12 +25,16 @@ the two conditions also work without theirs.
 {{- $cluster := first . -}}
 {{- $accounts := last . | uniq -}}
 {{- $account := include "turnstile.account" $cluster -}}
-{{- $secret := include "turnstile.checkpointSecret" $cluster -}}
+{{- $secrets := compact (list (include "turnstile.checkpointSecret" $cluster)) -}}
+{{- if include "turnstile.isStandard" $cluster.values -}}
+{{- $secrets = append $secrets (printf "%s-peers-key" $cluster.name) -}}
+{{- end -}}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ $cluster.name }}-nodes
   labels: {{- include "turnstile.labels" $cluster | nindent 4 }}
+  annotations: {{- include "turnstile.keep" . | nindent 4 }}
 rules:
   - apiGroups: [""]
     resources: [services]
@@ -48,10 +52,10 @@ rules:
     resources: [leases]
     resourceNames: [{{ $cluster.name }}-peers-cluster]
     verbs: [get, create, update]
-  {{- if $secret }}
+  {{- if $secrets }}
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [{{ $secret }}]
+    resourceNames: {{ toJson $secrets }}
     verbs: [get, update]
   {{- end }}
 ---
@@ -60,6 +64,7 @@ kind: RoleBinding
 metadata:
   name: {{ $cluster.name }}-nodes
   labels: {{- include "turnstile.labels" $cluster | nindent 4 }}
+  annotations: {{- include "turnstile.keep" . | nindent 4 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $cluster.name }}-nodes}
 subjects:
   {{- /* Without a namespace, a subject is in that of the RoleBinding. */}}
@@ -74,17 +79,45 @@ kind: ServiceAccount
 metadata:
   name: {{ $account }}
   labels: {{- include "turnstile.labels" $cluster | nindent 4 }}
+  annotations:
+    {{- include "turnstile.keep" . | nindent 4 }}
+    {{- /* Kubernetes deletes the Secret of a token whose account does not exist yet. */}}
+    argocd.argoproj.io/sync-wave: "-1"
 automountServiceAccountToken: false
 {{- end }}
-{{- if $secret }}
+{{- range $secrets }}
+{{- include "turnstile.emptySecret" (list $cluster .) }}
+{{- end }}
+{{- end }}
+
+{{- /* The state outlives an uninstall, and the last node needs its rights to save the state. */}}
+{{- define "turnstile.keep" -}}
+helm.sh/resource-policy: keep
+{{- end }}
+
+{{- /*
+Takes the cluster and the name of a Secret that the nodes fill. They don't create it, because that
+right would let them obtain any token of the namespace.
+
+`--force-replace` would empty a resource of the release, so a hook creates the Secret once. The
+Secret is a resource if the release owns it already, and under `helm template`, where `lookup` finds
+nothing and a hook would replace the Secret at each sync.
+*/}}
+{{- define "turnstile.emptySecret" -}}
+{{- $cluster := first . -}}
+{{- $found := lookup "v1" "Secret" $cluster.release.Namespace (last .) -}}
+{{- if or (not $found) (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $found) }}
 ---
-# The nodes save their checkpoint here. It has no `data`, so that an upgrade keeps what they saved.
-# They don't create it, because that right would let them obtain any token of the namespace.
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ $secret }}
+  name: {{ last . }}
   labels: {{- include "turnstile.labels" $cluster | nindent 4 }}
+  annotations:
+    {{- include "turnstile.keep" . | nindent 4 }}
+    {{- if and (not $found) (lookup "v1" "Service" $cluster.release.Namespace "") }}
+    helm.sh/hook: pre-install,pre-upgrade
+    {{- end }}
 type: Opaque
 {{- end }}
 {{- end }}

@@ -6,7 +6,7 @@ The parts of a pod that runs a node. Each template takes a cluster, which is a d
   expect   how many nodes found it
 */}}
 
-{{- /* The node's container, without a startup probe. */}}
+{{- /* The node's container. With the profile `legacy`, the caller adds a startup probe. */}}
 {{- define "turnstile.container" -}}
 {{- include "turnstile.checkValues" .values -}}
 {{- $scheme := ternary "HTTP" "HTTPS" (empty .values.tlsSecret) -}}
@@ -27,6 +27,9 @@ env:
   {{- with .values.env }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
+{{- if include "turnstile.isStandard" .values }}
+{{ include "turnstile.standardProbes" . }}
+{{- else }}
 ports:
   - {name: turnstile, containerPort: 7878}
   - {name: turnstile-peers, containerPort: 7978}
@@ -37,6 +40,7 @@ readinessProbe:
   httpGet: {path: /readyz, port: turnstile, scheme: {{ $scheme }}}
   periodSeconds: 2
   failureThreshold: 2
+{{- end }}
 resources: {{ toJson (.values.resources | default dict) }}
 securityContext:
   runAsNonRoot: true
@@ -61,8 +65,15 @@ volumeMounts:
 {{- /* The settings that follow from the values. A map is a variable's `valueFrom`. */}}
 {{- define "turnstile.variables" -}}
 TURNSTILE_CONFIG: /etc/turnstile/turnstile.toml
+{{- if include "turnstile.isStandard" .values }}
+TURNSTILE_DATA: /data/log
+TURNSTILE_LISTEN: "127.0.0.1:7878"
+TURNSTILE_PROBE_LISTEN: "0.0.0.0:7879"
+TURNSTILE_PEER_KEY_DIR: /data
+{{- else }}
 TURNSTILE_DATA: /data
 TURNSTILE_LISTEN: "0.0.0.0:7878"
+{{- end }}
 TURNSTILE_PEER_LISTEN: "0.0.0.0:7978"
 {{- if include "turnstile.usesKubernetes" .values }}
 TURNSTILE_PEERS: "kubernetes:{{ .name }}-peers"
@@ -76,7 +87,9 @@ TURNSTILE_NAME: {fieldRef: {fieldPath: metadata.name}}
 {{- $domain := printf "%s." (trimSuffix "." .values.clusterDomain) }}
 TURNSTILE_PEERS: "dns:{{ .name }}-peers.{{ .release.Namespace }}.svc.{{ $domain }}:7978"
 {{- end }}
-TURNSTILE_EXPECT: {{ quote .expect }}
+{{- with .expect }}
+TURNSTILE_EXPECT: {{ quote . }}
+{{- end }}
 {{- with include "turnstile.gatewayBufferBytes" .values }}
 TURNSTILE_GATEWAY_BUFFER_BYTES: {{ quote . }}
 {{- end }}
@@ -86,7 +99,7 @@ TURNSTILE_TLS_KEY: /tls/tls.key
 TURNSTILE_TLS_CA: /tls/ca.crt
 TURNSTILE_TLS_PEER_NAME: {{ quote .values.tlsPeerName }}
 TURNSTILE_ACCESS_FILE: /access/access
-{{- else }}
+{{- else if not (include "turnstile.isStandard" .values) }}
 TURNSTILE_INSECURE: "true"
 {{- end }}
 {{- end }}
@@ -102,7 +115,9 @@ TURNSTILE_INSECURE: "true"
 - name: turnstile-access
   secret: {secretName: {{ quote .values.accessSecret }}}
 {{- end }}
-{{- if include "turnstile.usesKubernetes" .values }}
+{{- if include "turnstile.isStandard" .values }}
+{{ include "turnstile.tokenVolume" . }}
+{{- else if include "turnstile.usesKubernetes" .values }}
 {{ include "turnstile.accountVolume" . }}
 {{- end }}
 {{- end }}

@@ -27,9 +27,17 @@ The values are those under the key `turnstile`, so give the dependency that alia
 {{- end -}}
 {{- $cluster := dict "name" (include "turnstile.name" $root.Release) "release" $root.Release
   "values" $root.Values.turnstile -}}
+{{- $isStandard := include "turnstile.isStandard" $cluster.values -}}
+{{- if not $isStandard -}}
 {{- $_ := set $cluster "expect" (include "turnstile.expect" (list $cluster.values $deployments)) -}}
+{{- end -}}
 {{ include "turnstile.resources" $cluster }}
-{{- if include "turnstile.usesKubernetes" $cluster.values }}
+{{- if $isStandard }}
+---
+{{ include "turnstile.rights" (list $cluster (list (include "turnstile.account" $cluster))) }}
+---
+{{ include "turnstile.token" $cluster }}
+{{- else if include "turnstile.usesKubernetes" $cluster.values }}
 {{- $accounts := list }}
 {{- range $deployments }}
 {{- include "turnstile.addAccount" (list $cluster .spec.template.spec) }}
@@ -40,7 +48,9 @@ The values are those under the key `turnstile`, so give the dependency that alia
 {{- end }}
 {{- range $deployments }}
 {{- include "turnstile.addNode" (list $cluster .spec.template) }}
+{{- if not $isStandard }}
 {{- include "turnstile.addScheduling" (list $cluster .spec) }}
+{{- end }}
 ---
 {{ toYaml . }}
 {{- end }}
@@ -55,7 +65,7 @@ The values are those under the key `turnstile`, so give the dependency that alia
 {{- $pods = add $pods (.spec.replicas | default 0) -}}
 {{- if kindIs "invalid" .spec.replicas -}}
 {{- $isScaled = true -}}
-{{- if not $expect -}}
+{{- if not (or $expect (include "turnstile.usesKubernetes" (first $))) -}}
 {{- fail (printf (print "the Deployment %s has no replicas: set turnstile.expect to more than half "
   "of the pods that may start together") .metadata.name) -}}
 {{- end -}}
@@ -73,18 +83,28 @@ The values are those under the key `turnstile`, so give the dependency that alia
 {{- define "turnstile.addNode" -}}
 {{- $cluster := first . -}}
 {{- $pod := last . -}}
+{{- $data := dict -}}
+{{- if include "turnstile.isStandard" $cluster.values -}}
+{{- $resources := include "turnstile.resourcesFor" (list $cluster.values.resources $pod.spec) -}}
+{{- $values := set (deepCopy $cluster.values) "resources" (fromJson $resources) -}}
+{{- $cluster = set (omit $cluster "values") "values" $values -}}
+{{- /* A busy disk cannot slow commits, and Cluster Autoscaler may evict the pod. */ -}}
+{{- $data = dict "medium" "Memory" -}}
+{{- end -}}
 {{- $node := include "turnstile.container" $cluster | fromYaml -}}
 {{- /* A native sidecar starts before the workers, and ends after them. */ -}}
 {{- $_ := set $node "restartPolicy" "Always" -}}
+{{- if not $node.startupProbe -}}
 {{- /* The workers start when the node has joined. A restart would not bring the missing pods that
 it waits for, so the probe practically never gives up. */ -}}
 {{- $started := merge (dict "path" "/startz") $node.livenessProbe.httpGet -}}
 {{- $_ = set $node "startupProbe"
   (dict "httpGet" $started "periodSeconds" 1 "failureThreshold" 1000000) -}}
+{{- end -}}
 {{- $_ = set $pod.spec "initContainers"
   (prepend ($pod.spec.initContainers | default list) $node) -}}
 {{- $_ = set $pod.spec "volumes" (concat ($pod.spec.volumes | default list)
-  (list (dict "name" "turnstile-data" "emptyDir" dict))
+  (list (dict "name" "turnstile-data" "emptyDir" $data))
   (include "turnstile.volumes" $cluster | fromYamlArray)) -}}
 {{- $_ = merge $pod (dict "metadata"
   (dict "labels" (include "turnstile.selector" $cluster | fromJson))) -}}

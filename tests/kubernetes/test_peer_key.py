@@ -1,0 +1,52 @@
+"""Nodes generate one key, and a process without the key gets nothing from outside the pod."""
+
+import pytest
+from harness import free_ports, wait_until
+
+from kubelet import status_of
+from meter import PER_MINUTE
+from namespace import Namespace
+from programs import run
+
+
+@pytest.fixture
+def namespace(api):
+    created = Namespace(api)
+    created.role["rules"][-1]["resourceNames"].append(f"{created.service_name}-key")
+    created.install()
+    created.create("secrets", {"metadata": {"name": f"{created.service_name}-key"}})
+    return created
+
+
+def test_only_nodes_with_the_generated_key_join(fleet, tmp_path):
+    (port,) = free_ports(1)
+    pods = [fleet.create() for _ in range(3)]
+    for pod in pods:
+        pod.node.variables["TURNSTILE_PEER_KEY_DIR"] = str(tmp_path / pod.name)
+        pod.node.variables["TURNSTILE_PROBE_LISTEN"] = f"{pod.site.ip}:{port}"
+        pod.start()
+    fleet.until_complete()
+    assert fleet.logs().count("founded a cluster") == 1
+    copy = tmp_path / pods[0].name / "peers.pem"
+    assert "4096" in run("openssl", "x509", "-noout", "-enddate", "-in", copy)
+    paths = ["/livez", "/startz", "/metrics", "/v1/cluster", "/v1/try", "/proxy/crm/a"]
+    wanted = [200] * 3 + [404] * 3
+    wait_until(
+        lambda: [status_of(pods[0].site.ip, port, it) for it in paths] == wanted, what="the probes"
+    )
+
+    # One stranger has no TLS. The other trusts the nodes, and has a certificate with their name.
+    cert, key = tmp_path / "other.crt", tmp_path / "other.key"
+    request = "req -x509 -newkey ed25519 -nodes -subj /CN=other -addext basicConstraints=CA:FALSE"
+    names = ("-addext", "subjectAltName=DNS:turnstile-peers")
+    run("openssl", *request.split(), *names, "-out", cert, "-keyout", key)
+    strangers = fleet.start(1)
+    files = {"CERT": cert, "KEY": key, "CA": copy}
+    fleet.settings |= {f"TURNSTILE_TLS_{name}": str(file) for name, file in files.items()}
+    strangers += fleet.start(1)
+    wait_until(
+        lambda: all("cannot reach the pods" in it.node.output for it in strangers),
+        what="their warnings",
+    )
+    assert strangers[0].call("POST", "/v1/try", PER_MINUTE.request)[0] == 503
+    assert not any("joining a cluster" in pod.node.output for pod in strangers)
