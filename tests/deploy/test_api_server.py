@@ -108,6 +108,14 @@ def test_an_own_deployment_with_components_is_valid(
     kubernetes.apply(kustomize(tmp_path, ["base", *own], *components), components[0])
 
 
+def test_an_own_deployment_with_the_standard_set_up_is_valid(kubernetes, tmp_path, example_chart):
+    own = own_deployment(label="true")
+    for name in ("turnstile", "turnstile-in-process"):
+        kubernetes.apply(kustomize(tmp_path, [own], name, "allow-peers"), name)
+    values = {"profile": "standard", "networkPolicy": {"defaultDeny": True}}
+    kubernetes.apply(helm(own_chart(example_chart, tmp_path, own), turnstile=values), "standard")
+
+
 def test_helm_installs_the_example(kubernetes: ControlPlane, example_chart: Path) -> None:
     kubernetes.helm("install", "workers", example_chart, "-n", "example", "--create-namespace")
     check_pods(kubernetes, "example", 4)

@@ -26,6 +26,8 @@ from manifests import (
 from programs import run
 
 COMPONENTS = [
+    ("turnstile", "settings", "allow-peers"),
+    ("turnstile-in-process",),
     ("sidecar",),
     ("in-process",),
     ("sidecar", "secure", "settings"),

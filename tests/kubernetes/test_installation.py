@@ -164,5 +164,12 @@ def test_a_release_upgrades_by_a_rollout_and_then_moves_to_the_standard_profile(
     workload.apply("helm", 4)
     workload.settle(4, without=old)
     workload.until_complete()
+
+    workload.kubectl(
+        "annotate", "secret", workload.namespace.secret_name, "meta.helm.sh/release-name-"
+    )
+    for replicas in (0, 1):
+        workload.apply("helm", replicas, "--force-replace", "--server-side=false")
+        workload.settle(replicas)
     check_state(workload)
     meter.check_limits()

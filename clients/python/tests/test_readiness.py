@@ -105,3 +105,16 @@ def test_an_embedded_node_that_waits_for_its_peers_is_quoted(
         finally:
             with Turnstile.embedded(peers, peer_listen=peers[1], log="error"):
                 first.result(PATIENCE).close()
+
+
+def test_without_waiting_an_embedded_node_lets_the_calls_wait_for_its_peers(monkeypatch):
+    monkeypatch.setenv("TURNSTILE_BIN", BINARY)
+    with pytest.raises(Unavailable, match="exited"):
+        Turnstile.embedded(wait=False, shards=0)
+    peers = [f"127.0.0.1:{port}" for port in free_ports(2)]
+    options = {"wait": False, "log": "error", "cold_start_hold": "0s"}
+    first = Turnstile.embedded(peers, peer_listen=peers[0], **options)
+    with ThreadPoolExecutor() as pool, first:
+        call = pool.submit(first.throttle, CALLS, lambda: "called")
+        with Turnstile.embedded(peers, peer_listen=peers[1], **options):
+            assert call.result(PATIENCE) == "called"

@@ -57,6 +57,23 @@ describe("warnings", { concurrency: true }, () => {
     assert.ok(details.includes(reasons[0]), reasons[0]);
   });
 
+  test("without waiting, an embedded node lets the calls wait for its peers", async (t) => {
+    setVariables(t, { TURNSTILE_BIN: TURNSTILE });
+    const peers = await freeAddresses(2);
+    const start = async (peerListen = "") => {
+      const settings = { peers, peerListen, log: "error", coldStartHold: "0s" };
+      const turnstile = await Turnstile.embedded(settings, {
+        wait: false,
+        logger: { warn: () => undefined },
+      });
+      t.after(() => turnstile.close());
+      return turnstile;
+    };
+    const call = (await start(peers[0])).throttle(connection(9, 1), () => "called");
+    await start(peers[1]);
+    assert.equal(await call, "called");
+  });
+
   test("an embedded node that waits for its peers is quoted", async (t) => {
     setVariables(t, { TURNSTILE_BIN: TURNSTILE });
     const reasons = warningsOf(t, "waiting for the embedded node to start: ");

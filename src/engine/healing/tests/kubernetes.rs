@@ -274,7 +274,7 @@ fn a_lapsed_holder_resumes_only_after_its_fence() {
     assert_rows(cases.into_iter().map(|(name, ttl, last, expected)| {
         let history = [(2, "own ommm"), (100, "own !omms"), (3, "own omms"), (2, last)];
         let held =
-            mandates((LEADS, Predecessor::Unknown, ttl), &history, |it| it.until().is_some());
+            mandates((LEADS, Unknown, ttl), &history, |it| it.until().is_some());
         (name, held.last().unwrap().1, expected)
     }));
 }
@@ -282,5 +282,5 @@ fn a_lapsed_holder_resumes_only_after_its_fence() {
 #[test]
 fn a_fence_makes_the_wait_of_a_successor_begin_again() {
     let history = [(30, "other oms"), (200, "other+ oms")];
-    assert_eq!(taking((INHERITS, Predecessor::MayRun, 0), &history), Some((30 + 71, false)));
+    assert_eq!(taking((INHERITS, MayRun, 0), &history), Some((30 + 71, false)));
 }
