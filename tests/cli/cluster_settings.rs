@@ -247,7 +247,10 @@ fn a_service_of_kubernetes_is_the_only_peer_and_brings_a_checkpoint() {
         let errors = config_errors(&[LISTEN, "--peers", peers, "--expect=3"]);
         assert!(errors[0].contains("must be the only entry"), "{errors:?}");
     }
-    let errors = config_errors(&[LISTEN, "--peers=kubernetes:nodes"]);
+    assert_eq!(show_config(&[LISTEN, "--peers=kubernetes:nodes"])["expect"]["value"], 1);
+    let errors = config_errors(&[LISTEN, "--peers=dns:a:1", "--expect=3", "--peer-key-dir=/run"]);
+    assert!(errors[0].contains("needs kubernetes:SERVICE"), "{errors:?}");
+    let errors = config_errors(&[LISTEN, "--peers=kubernetes:nodes", "--heal=false"]);
     assert!(errors[0].contains("set --expect"), "{errors:?}");
     let of_host = show_config(&[LISTEN, "--peers=kubernetes:7978", "--expect=2"]);
     assert_eq!(of_host["heal"]["value"], false, "this is the address of a host");

@@ -77,16 +77,19 @@ def test_guaranteed_pods_stay_so_and_default_deny_opens_only_the_port_for_peers(
     assert open_ports(rendered) == ONLY_PEERS
 
 
-def test_best_effort_pods_stay_so(render):
+@pytest.mark.parametrize("has_pod_limits", [False, True])
+def test_the_node_has_no_resources_in_best_effort_pods_or_under_pod_limits(render, has_pod_limits):
     own = own_deployment(label="true")
+    if has_pod_limits:
+        pod(own)["resources"] = pod(own)["containers"][0]["resources"] = {"limits": SIZE}
     own["metadata"]["labels"]["turnstile.dev/resources"] = "none"
     assert not node(workload(render(own))).get("resources")
 
 
 def test_the_token_and_the_key_follow_a_name_prefix(tmp_path):
     rendered = kustomize(tmp_path, [own_deployment(label="true")], "turnstile", namePrefix="my-")
-    annotations = named(rendered, "my-turnstile-nodes-token")["metadata"]["annotations"]
-    assert annotations["kubernetes.io/service-account.name"] == "my-turnstile"
+    annotations = named(rendered, "my-turnstile-cluster-token")["metadata"]["annotations"]
+    assert annotations["kubernetes.io/service-account.name"] == "my-turnstile-cluster"
     assert node_environment(rendered)["TURNSTILE_PEERS"] == "kubernetes:my-turnstile-peers"
     assert "my-turnstile-peers-key" in of_kind(rendered, "Role")[0]["rules"][-1]["resourceNames"]
 

@@ -146,6 +146,8 @@ def test_a_release_upgrades_by_a_rollout_and_then_moves_to_the_standard_profile(
     def policies():
         return [it["spec"] for it in workload.namespace.get("networkpolicies", "")["items"]]
 
+    workload.namespace.create("serviceaccounts", {"metadata": {"name": "own"}})
+    workload.pod["serviceAccountName"] = "own"
     today, workload.source = workload.source, RELEASE.source
     workload.images["turnstile:0.3.0"] = RELEASE.program
     cluster = workload.install("legacy helm", 4)
@@ -173,3 +175,18 @@ def test_a_release_upgrades_by_a_rollout_and_then_moves_to_the_standard_profile(
         workload.settle(replicas)
     check_state(workload)
     meter.check_limits()
+
+
+def test_a_kustomization_with_its_own_account_moves_to_the_standard_component(workload):
+    workload.namespace.create("serviceaccounts", {"metadata": {"name": "own"}})
+    workload.pod["serviceAccountName"] = "own"
+    patch = "- {op: replace, path: /subjects/0/name, value: own}"
+    patches = [{"target": {"kind": "RoleBinding", "name": "turnstile-nodes"}, "patch": patch}]
+    components = ["ours/components/sidecar", "ours/components/kubernetes"]
+    resources = ["own.yaml", "ours/base"]
+    workload.install("kustomize", 2, resources=resources, components=components, patches=patches)
+    state.set_up(workload)
+    old = workload.living()
+    workload.apply("kustomize", 2, patches=patches)
+    workload.settle(2, without=old)
+    check_state(workload)

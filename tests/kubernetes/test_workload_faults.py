@@ -15,6 +15,14 @@ from relay import Relay
 pytestmark = pytest.mark.long
 
 
+def problems(workload):
+    try:
+        page = workload.run_cli("doctor")
+    except subprocess.CalledProcessError as error:
+        page = error.stdout
+    return [line for line in page.splitlines() if line.startswith("problem")]
+
+
 @pytest.fixture
 def api_access(api, workload):
     with Relay(api) as relay:
@@ -112,19 +120,26 @@ def test_emptying_the_secret_rotates_the_key_without_a_pause(workload, figures):
 
 
 def test_doctor_names_a_typing_error_and_charges_that_only_the_pods_have(workload):
-    def problems():
-        try:
-            page = workload.run_cli("doctor")
-        except subprocess.CalledProcessError as error:
-            page = error.stdout
-        return [line for line in page.splitlines() if line.startswith("problem")]
-
     workload.install("helm", 3, checkpoint=False)
     workload.meter(PER_SECOND).grants_in(3)
-    assert (problems(), "ERROR" in workload.logs()) == ([], False)
+    assert (problems(workload), "ERROR" in workload.logs()) == ([], False)
     workload.apply("helm", 3, checkpoint=False, settings="[limtis]")
     assert all(pod.update_volumes() for pod in workload.pods)
-    (problem,) = wait_until(problems, PATIENCE, "the problem")
+    (problem,) = wait_until(lambda: problems(workload), PATIENCE, "the problem")
     assert "limtis" in problem
     state.set_up(workload)
-    assert any("in the pods' own volumes" in problem for problem in problems())
+    assert any("in the pods' own volumes" in problem for problem in problems(workload))
+
+
+def test_without_the_secret_of_the_key_a_rollout_waits_and_doctor_has_the_remedy(workload):
+    cluster, old = workload.install("kustomize", 1), workload.living()
+    workload.namespace.delete("secrets", "turnstile-peers-key")
+    workload.kubectl("rollout", "restart", "deployment")
+    (problem,) = wait_until(lambda: problems(workload), PATIENCE, "the problem")
+    assert "kubectl create secret generic turnstile-peers-key" in problem
+    workload.meter(PER_SECOND).grants_in(6)
+    assert [pod for pod in workload.living() if pod.is_ready] == old
+    assert workload.namespace.holder() == cluster
+    workload.kubectl("create", "secret", "generic", "turnstile-peers-key")
+    workload.settle(1, without=old)
+    workload.take(PER_MINUTE, within=PER_MINUTE.seconds / 2)

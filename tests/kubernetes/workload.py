@@ -84,7 +84,10 @@ class Workload(Cluster[RunningPod]):
             self._copy("kubernetes", "ours")
             components = [] if is_plain else [f"ours/components/{COMPONENTS[set_up]}"]
             self._write("own.yaml", own)
-            self._write("kustomization.yaml", {"resources": ["own.yaml"], "components": components})
+            self._write(
+                "kustomization.yaml",
+                {"resources": ["own.yaml"], "components": components, **values},
+            )
             self.namespace.lease_name = "turnstile-peers-cluster"
             self.kubectl("apply", "-k", self.folder, *flags)
             return

@@ -64,7 +64,7 @@ describe("warnings", { concurrency: true }, () => {
       const settings = { peers, peerListen, log: "error", coldStartHold: "0s" };
       const turnstile = await Turnstile.embedded(settings, {
         wait: false,
-        logger: { warn: () => undefined },
+        logger: { info: () => undefined, warn: () => undefined },
       });
       t.after(() => turnstile.close());
       return turnstile;

@@ -29,7 +29,10 @@ impl Recovery {
 
     /// Why the node's cluster grants nothing, and what to do about it. `None` while it works.
     pub fn outage(&self) -> Option<String> {
-        self.run.borrow().as_ref().and_then(|(peers, _)| peers.outage())
+        match &*self.run.borrow() {
+            Some((peers, _)) => peers.outage(),
+            None => self.doctor.key_error().map(|it| format!("cannot read the peers' key: {it}")),
+        }
     }
 
     /// What checks the fleet through this node.

@@ -103,6 +103,18 @@ impl Submitter {
         }
     }
 
+    /// Like [`Self::submit`], for a command that must not reach another leader late.
+    ///
+    /// # Errors
+    /// Also when this node does not lead.
+    pub(crate) async fn submit_as_leader(
+        &self,
+        command: Command,
+    ) -> Result<CommandOutcome, CommitError> {
+        self.check_level(&command)?;
+        self.committer.submit(command).await
+    }
+
     /// A node whose log does not advance learns the leader from its peers. The log of an observer
     /// that was a replica names the leader of that time.
     fn leader(&self) -> Option<NodeId> {

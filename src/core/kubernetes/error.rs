@@ -24,8 +24,8 @@ pub enum KubernetesError {
     },
     /// The API server does not accept the token.
     #[error(
-        "the API server refuses the token in {account}: mount a current one of the pod's service \
-         account, without another audience"
+        "the API server refuses the token in {account}: mount a current one without another \
+         audience, or apply the manifests again if its Secret was deleted"
     )]
     #[non_exhaustive]
     Unauthorized {
@@ -34,7 +34,7 @@ pub enum KubernetesError {
     },
     /// The service account lacks rights.
     #[error(
-        "the pod's service account lacks rights in the namespace {namespace}; correct `peers` or \
+        "the node's service account lacks rights in the namespace {namespace}; correct `peers` or \
          `checkpoint` if a name below is wrong, or else add these rules to a Role that is bound to \
          the account: {rules}"
     )]

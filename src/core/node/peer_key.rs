@@ -11,6 +11,7 @@ use std::time::Duration;
 use std::{fs, io};
 
 use super::StartError;
+use crate::admin::Recovery;
 use crate::checkpoint::replace_file;
 use crate::config::ClusterConfig;
 use crate::kubernetes::Kubernetes;
@@ -48,38 +49,43 @@ impl PeerKey {
     ///
     /// # Errors
     /// When the directory cannot be written.
-    pub(super) async fn obtain(&self, kubernetes: &Kubernetes) -> Result<(), StartError> {
+    pub(super) async fn obtain(
+        &self,
+        kubernetes: &Kubernetes,
+        recovery: &Recovery,
+    ) -> Result<(), StartError> {
         if self.tls().load().is_ok() {
             return Ok(());
         }
-        let mut logged = None;
         let key = loop {
             match kubernetes.read_or_generate_key(&self.secret, FILE).await {
                 Ok(key) => break key,
-                Err(error) if logged.as_ref() != Some(&error) => {
+                Err(error) if recovery.doctor().set_key_error(Some(&error)) => {
                     events::warn!(secret = self.secret, %error, "waiting for the key of the peers");
-                    logged = Some(error);
                 }
                 Err(_) => {}
             }
             clock::sleep(RETRY_DELAY).await;
         };
+        recovery.doctor().set_key_error(None);
         self.store(key).await.map_err(|source| StartError::PeerKey { path: self.file(), source })
     }
 
     /// Keeps the copy equal to the Secret. Runs until it is dropped.
-    pub(super) async fn follow(self, kubernetes: Kubernetes) {
-        let mut is_failing = false;
+    pub(super) async fn follow(self, kubernetes: Kubernetes, recovery: Recovery) {
         loop {
             clock::sleep(INTERVAL).await;
             let copied = match Box::pin(kubernetes.read_or_generate_key(&self.secret, FILE)).await {
                 Ok(key) => self.store(key).await.map_err(|error| error.to_string()),
                 Err(error) => Err(error),
             };
-            if let (Err(error), false) = (&copied, is_failing) {
+            // An outage of the API has its own warning.
+            let error = copied.err().filter(|_| kubernetes.view().borrow().error().is_none());
+            if recovery.doctor().set_key_error(error.as_ref())
+                && let Some(error) = error
+            {
                 events::warn!(secret = self.secret, %error, "keeping the last key of the peers");
             }
-            is_failing = copied.is_err();
         }
     }
 

@@ -70,7 +70,8 @@ impl Runs {
         clock: Clock,
     ) -> Result<Self, StartError> {
         let mut tasks = JoinSet::new();
-        let continuity = Continuity::open(&config, checkpoints, clock, &mut tasks).await?;
+        let continuity =
+            Continuity::open(&config, checkpoints, &recovery, clock, &mut tasks).await?;
         let opened = consensus::open(&config.storage, config.expected_node, clock).await?;
         let listener = match &config.cluster {
             Some(cluster) => Some(PeerListener::bind(cluster.listen).await?),

@@ -62,7 +62,8 @@ pub(super) async fn serve(
 }
 
 async fn has_started(probes: State<Probes>) -> Result<Response, HttpError> {
-    if probes.uptime.elapsed() >= START_PATIENCE {
+    // A node without its key must not replace a healthy one.
+    if probes.uptime.elapsed() >= START_PATIENCE && probes.recovery.doctor().is_attached() {
         return Ok(ok().await.into_response());
     }
     ready(probes).await

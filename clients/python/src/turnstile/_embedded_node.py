@@ -33,7 +33,9 @@ class EmbeddedNode(OwnNode):
     free, because forked processes can't learn another.
     """
 
-    def __init__(self, settings: Mapping[str, object], log: ClientLog, *, waits: bool = True) -> None:
+    def __init__(
+        self, settings: Mapping[str, object], log: ClientLog, *, waits: bool = True
+    ) -> None:
         """Raises ``FileNotFoundError`` if there is no program."""
         self._listen = str(settings.get("listen", variable("TURNSTILE_LISTEN"))).strip()
         self._host, _, port = self._listen.rpartition(":")

@@ -1,4 +1,13 @@
+# The fields that follow a namePrefix, besides those that Kustomize knows.
 nameReference:
+  - kind: Service
+    fieldSpecs:
+      - {kind: Role, path: rules/resourceNames}
+      - {kind: Deployment, path: spec/template/metadata/annotations/turnstile.dev\/service}
+  - kind: Lease
+    group: coordination.k8s.io
+    fieldSpecs:
+      - {kind: Role, path: rules/resourceNames}
   - kind: ServiceAccount
     fieldSpecs:
       - {kind: Secret, path: metadata/annotations/kubernetes.io\/service-account.name}

@@ -7,6 +7,9 @@ spec:
     metadata:
       labels:
         turnstile.dev/node: "true"
+      annotations:
+        # The node's variables take the name from here, where it can follow a namePrefix.
+        turnstile.dev/service: turnstile-peers
     spec:
       volumes:
         # In memory, so that a busy disk cannot slow commits, and Cluster Autoscaler may evict the
@@ -14,9 +17,8 @@ spec:
         - name: turnstile-data
           emptyDir: {medium: Memory}
         - name: turnstile-account
-          projected: null
           secret:
-            secretName: turnstile-nodes-token
+            secretName: turnstile-cluster-token
             # The kubelet waits until listed keys exist.
             items:
               - {key: token, path: token}

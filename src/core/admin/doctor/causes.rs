@@ -41,11 +41,15 @@ fn explains(cause: &Finding, finding: &Finding) -> bool {
         .as_ref()
         .is_some_and(|subject| cause.text.contains(subject) || cause.remedy.contains(subject));
     match (cause.kind, finding.kind) {
-        ("outage" | "starting" | "cut", "nodeDown") => names_subject,
+        ("outage" | "starting" | "cut", "nodeDown") | ("outage" | "starting", "silentAddress") => {
+            names_subject
+        }
         ("lookupFails", "checkpointFails") => {
             finding.subject.as_ref().is_some_and(|it| it.starts_with("secret:"))
         }
-        ("checkpointFails", "longWindows") | ("stopsForSafety", "silentAddress") => true,
+        ("checkpointFails", "longWindows")
+        | ("stopsForSafety", "silentAddress")
+        | ("peerKey", "starting") => true,
         _ => false,
     }
 }

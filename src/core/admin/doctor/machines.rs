@@ -87,6 +87,11 @@ pub(super) fn of_certificates(nodes: &[v1::Examination]) -> Option<Finding> {
     ))
 }
 
+pub(super) fn of_key(error: &str) -> Finding {
+    let text = "No new pod can start, because the Secret with the peers' key cannot be used.";
+    Check::Certificates.finds("peerKey", Severity::Problem, text, error)
+}
+
 /// `now` is the time since 1970.
 fn fault(dates: &v1::CertificateDates, now: Duration) -> Option<String> {
     let [from, until] =

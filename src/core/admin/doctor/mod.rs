@@ -45,6 +45,8 @@ struct State {
     /// `None` until the log is open.
     examiner: Option<OpaqueArc<Examiner>>,
     public_tls: Option<TlsServer>,
+    /// Why this node cannot read the generated key of the peers.
+    key_error: Option<String>,
     /// The problems of the last examination for the page, which all its viewers share.
     shown: Vec<Finding>,
     /// When the page needs the next one, by [`machine_now`].
@@ -64,10 +66,24 @@ impl Doctor {
         state.examiner = Some(Arc::clone(examiner).into());
     }
 
+    /// Whether the node has its key and its log, so that it can only be waiting for other nodes.
+    pub fn is_attached(&self) -> bool {
+        self.examiner().is_some()
+    }
+
+    /// Returns whether the error has changed.
+    pub(crate) fn set_key_error(&self, error: Option<&String>) -> bool {
+        std::mem::replace(&mut self.0.lock().key_error, error.cloned()).as_ref() != error
+    }
+
+    pub(super) fn key_error(&self) -> Option<String> {
+        self.0.lock().key_error.clone()
+    }
+
     /// Runs all checks at a node that does not serve yet.
     pub async fn diagnose_start(&self) -> v1::DiagnoseResponse {
         let fleet = self.examine().await;
-        diagnosis(&fleet, &Condition::Starting)
+        diagnosis(&fleet, &Condition::Starting, self.key_error().as_deref())
     }
 
     fn examiner(&self) -> Option<OpaqueArc<Examiner>> {
@@ -113,7 +129,7 @@ impl Admin {
     #[doc(hidden)]
     pub async fn diagnose(&self) -> v1::DiagnoseResponse {
         let fleet = self.recovery.doctor().examine().await;
-        diagnosis(&fleet, &self.condition())
+        diagnosis(&fleet, &self.condition(), self.recovery.doctor().key_error().as_deref())
     }
 
     /// Tells `turnstile doctor` why this node's settings file is not in force, or that it is.
@@ -141,6 +157,7 @@ impl Admin {
             findings.extend(network::of_slow(slow.iter().map(|node| names.describe(*node))));
         }
         findings.extend(problems);
+        findings.extend(doctor.key_error().as_deref().map(machines::of_key));
         findings
     }
 
@@ -176,7 +193,11 @@ fn of_fleet(fleet: &v1::ExamineResponse) -> Vec<Finding> {
     findings
 }
 
-fn diagnosis(fleet: &v1::ExamineResponse, condition: &Condition) -> v1::DiagnoseResponse {
+fn diagnosis(
+    fleet: &v1::ExamineResponse,
+    condition: &Condition,
+    key_error: Option<&str>,
+) -> v1::DiagnoseResponse {
     let unknown = v1::Examination::default();
     let own = fleet.nodes.first().unwrap_or(&unknown);
     let mut findings = cluster::of_own_view(own, condition);
@@ -190,6 +211,7 @@ fn diagnosis(fleet: &v1::ExamineResponse, condition: &Condition) -> v1::Diagnose
     }
     findings.extend(network::of_slow(slow.iter().map(|it| it.description.clone())));
     findings.extend(of_fleet(fleet));
+    findings.extend(key_error.map(machines::of_key));
     let affected: Vec<Check> = findings.iter().map(|finding| finding.check).collect();
     causes::drop_consequences(&mut findings);
     let to_check = |check: Check| {
@@ -213,7 +235,7 @@ fn diagnosis(fleet: &v1::ExamineResponse, condition: &Condition) -> v1::Diagnose
 /// What holds if a check has no finding, or why it could not run.
 fn summary(check: Check, fleet: &v1::ExamineResponse) -> Result<String, &'static str> {
     let nodes = fleet.nodes.as_slice();
-    let own = nodes.first().ok_or("The node is still opening its log.")?;
+    let own = nodes.first().ok_or("The node has not opened its log yet.")?;
     let examined = || match &fleet.ledger {
         Some(examined) if examined.is_complete => Ok(examined),
         Some(_) => Err("The ledger was read only in part, because that took too long."),

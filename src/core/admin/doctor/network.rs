@@ -115,18 +115,23 @@ fn of_silent(silent: &[Failure<'_>]) -> Option<Finding> {
         &format!("No node of this cluster answers at listed addresses: {addresses}."),
         "Unless a node is starting or ending there, start one, or remove the address from the \
          records or from `peers`. A node that runs there needs an open port for peers, and the \
-         same CA as the others.",
-    ))
+         same CA or key as the others.",
+    ).about(&silent.first()?.failing.address))
 }
 
 /// Lookups that fail, and nodes that their own records do not list.
 pub(super) fn of_records(nodes: &[v1::Examination]) -> Vec<Finding> {
-    let (mut failing, mut unlisted) = (Vec::new(), Vec::new());
+    let (mut failing, mut unlisted, mut errors) = (Vec::new(), Vec::new(), BTreeSet::new());
     let (mut has_failed_long, mut is_unlisted_long) = (false, false);
     for (node, network) in networks(nodes) {
         let Some(records) = &network.records else { continue };
         if let Some(error) = &records.lookup_error {
-            failing.push(format!("node {node} ({error})"));
+            let is_new = errors.insert(error);
+            failing.push(if is_new {
+                format!("node {node} ({error})")
+            } else {
+                format!("node {node}")
+            });
             has_failed_long |= Duration::from_millis(records.lookup_failing_millis) >= RECORDS_LAG;
         }
         if let Some(millis) = records.unlisted_millis {
@@ -140,7 +145,7 @@ pub(super) fn of_records(nodes: &[v1::Examination]) -> Vec<Finding> {
             "lookupFails",
             Severity::problem_if(has_failed_long),
             &format!("The peers cannot be looked up at {nodes}."),
-            "Check the names in `peers`, and the name server or the API server of Kubernetes. \
+            "Check the API server of Kubernetes or the name server, and the names in `peers`. \
              Until then, a node that fails can stop the cluster.",
         )
     });

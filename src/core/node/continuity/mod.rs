@@ -19,6 +19,7 @@ use tokio::task::JoinSet;
 use self::saver::Saver;
 use super::StartError;
 use super::peer_key::PeerKey;
+use crate::admin::Recovery;
 use crate::checkpoint::{self, CheckpointPlace, Checkpoints, Store};
 use crate::clock::{self, Clock};
 use crate::config::NodeConfig;
@@ -60,6 +61,7 @@ impl Continuity {
     pub(super) async fn open(
         config: &NodeConfig,
         checkpoints: Option<Checkpoints>,
+        recovery: &Recovery,
         clock: Clock,
         tasks: &mut JoinSet<()>,
     ) -> Result<Self, StartError> {
@@ -80,8 +82,8 @@ impl Continuity {
             let connected = api.insert(Box::pin(Kubernetes::connect(needs, clock)).await?);
             tasks.spawn(connected.clone().follow());
             if let Some(key) = key {
-                Box::pin(key.obtain(connected)).await?;
-                tasks.spawn(key.follow(connected.clone()));
+                Box::pin(key.obtain(connected, recovery)).await?;
+                tasks.spawn(key.follow(connected.clone(), recovery.clone()));
             }
         }
         let store = match (checkpoints.as_ref().map(|it| it.place.clone()), api.clone()) {

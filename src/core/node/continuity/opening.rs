@@ -71,7 +71,7 @@ impl Continuity {
             None => Found::Nothing,
         };
         // Another leader may have done it meanwhile.
-        commit(consensus, submitter, &Command::Tick).await?;
+        commit(consensus, submitter, Command::Tick).await?;
         if has_opened(consensus) {
             return Ok(());
         }
@@ -173,7 +173,7 @@ async fn restore(
     commands.extend(changes_entries.then_some(Command::Declare(file)));
     commands.extend(imports);
     for command in commands {
-        match commit(consensus, submitter, &command).await {
+        match commit(consensus, submitter, command).await {
             Err(CommitError::UpgradeNeeded(error)) => {
                 events::warn!(%checkpoint, %error, "cannot restore the checkpoint");
                 return Ok(false);
@@ -185,15 +185,15 @@ async fn restore(
     Ok(true)
 }
 
-/// Commits a command, unless another node leads by now.
+/// Commits a command, unless another node leads or has opened the ledger by now. A snapshot would
+/// replace that node's charges.
 async fn commit(
     consensus: &Consensus,
     submitter: &Submitter,
-    command: &Command,
+    command: Command,
 ) -> Result<(), CommitError> {
-    let raft = consensus.raft_status();
-    if !raft.is_leader {
-        return Err(CommitError::NotLeader { leader: raft.leader });
+    if has_opened(consensus) {
+        return Err(CommitError::NotLeader { leader: consensus.raft_status().leader });
     }
-    submitter.submit(command).await.map(drop)
+    submitter.submit_as_leader(command).await.map(drop)
 }

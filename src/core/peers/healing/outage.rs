@@ -118,8 +118,9 @@ impl Peers {
         let silent: Vec<_> = census.in_doubt().collect();
         if census.lease().is_some_and(|lease| !lease.is_vacant()) && !silent.is_empty() {
             return format!(
-                "this node cannot reach the pods that may hold the Lease ({}): let network policies \
-                 open the port for peers, or delete the pods of dead machines",
+                "this node cannot reach the pods that may hold the Lease ({}): unless a rollout \
+                 is replacing them, let network policies open the port for peers, or taint dead \
+                 machines as out of service",
                 named(silent)
             );
         }

@@ -273,8 +273,7 @@ fn a_lapsed_holder_resumes_only_after_its_fence() {
     ];
     assert_rows(cases.into_iter().map(|(name, ttl, last, expected)| {
         let history = [(2, "own ommm"), (100, "own !omms"), (3, "own omms"), (2, last)];
-        let held =
-            mandates((LEADS, Unknown, ttl), &history, |it| it.until().is_some());
+        let held = mandates((LEADS, Unknown, ttl), &history, |it| it.until().is_some());
         (name, held.last().unwrap().1, expected)
     }));
 }

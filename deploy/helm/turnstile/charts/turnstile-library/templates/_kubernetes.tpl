@@ -15,9 +15,12 @@ the two conditions also work without theirs.
 {{- if ne (toString .values.checkpoint) "false" }}{{ .name }}-peers-checkpoint{{ end -}}
 {{- end }}
 
-{{- /* Takes the cluster. The service account of pods that have none of their own. */}}
+{{- /*
+Takes the cluster. The name of the nodes' service account and Role. The profiles have different
+names, so that the old nodes keep their rights during a move.
+*/}}
 {{- define "turnstile.account" -}}
-{{ .name }}-nodes
+{{ .name }}-{{ if include "turnstile.isStandard" .values }}cluster{{ else }}nodes{{ end }}
 {{- end }}
 
 {{- /* Takes the cluster and the names of its pods' service accounts. */}}
@@ -32,7 +35,7 @@ the two conditions also work without theirs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: {{ $cluster.name }}-nodes
+  name: {{ $account }}
   labels: {{- include "turnstile.labels" $cluster | nindent 4 }}
   annotations: {{- include "turnstile.keep" . | nindent 4 }}
 rules:
@@ -62,10 +65,10 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: {{ $cluster.name }}-nodes
+  name: {{ $account }}
   labels: {{- include "turnstile.labels" $cluster | nindent 4 }}
   annotations: {{- include "turnstile.keep" . | nindent 4 }}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $cluster.name }}-nodes}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $account }}}
 subjects:
   {{- /* Without a namespace, a subject is in that of the RoleBinding. */}}
   {{- range $accounts }}

@@ -18,12 +18,15 @@ The values are those under the key `turnstile`, so give the dependency that alia
 {{- fail (printf "the template %s renders several resources: it must render one Deployment" .) -}}
 {{- end -}}
 {{- $deployment := fromYaml $text -}}
+{{- /* A condition may have left the Deployment out. */ -}}
+{{- if $deployment -}}
 {{- if not (and (eq (toString $deployment.kind) "Deployment")
   (($deployment.spec).template).spec) -}}
 {{- fail (printf "the template %s must render a Deployment: %s" .
   ($deployment.Error | default (printf "it renders the kind %v" $deployment.kind))) -}}
 {{- end -}}
 {{- $deployments = append $deployments $deployment -}}
+{{- end -}}
 {{- end -}}
 {{- $cluster := dict "name" (include "turnstile.name" $root.Release) "release" $root.Release
   "values" $root.Values.turnstile -}}

@@ -67,11 +67,11 @@ keep the pod's class of service.
 {{- end -}}
 {{- $default := `{"limits":{"memory":"1Gi"},"requests":{"cpu":"50m","memory":"64Mi"}}` -}}
 {{- if eq (toJson $resources) $default -}}
-{{- if $hasAllLimits -}}
+{{- if or $pod.resources (not $hasAny) -}}
+{{- $resources = dict -}}
+{{- else if $hasAllLimits -}}
 {{- $size := dict "cpu" "250m" "memory" "512Mi" -}}
 {{- $resources = dict "requests" $size "limits" $size -}}
-{{- else if not $hasAny -}}
-{{- $resources = dict -}}
 {{- end -}}
 {{- end -}}
 {{- toJson $resources -}}
