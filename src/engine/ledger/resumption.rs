@@ -14,6 +14,10 @@ use crate::grant::LogIndex;
 /// Stands for the entries of the previous log. Every change by the new cluster comes later.
 const PREVIOUS_LOG: LogIndex = LogIndex(1);
 
+/// The memory of the accounts in one change. A larger log entry can delay the heartbeats of a slow
+/// leader until it is deposed, and each new leader would begin again.
+const CHANGE_BYTES: usize = 64 * 1024;
+
 /// Which accounts a part of a snapshot has. Every part has all that operators and files have set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Extent {
@@ -75,6 +79,28 @@ impl LedgerSnapshot {
         self.upstreams.renumber(PREVIOUS_LOG);
         Arc::make_mut(&mut head.declared).forget_nodes();
         Arc::make_mut(&mut head.imported).add_earlier(&saved.imported);
-        self.into_chunks().map(|chunk| Restore { changed: vec![chunk], removed: Vec::new() })
+        self.into_chunks_of(CHANGE_BYTES)
+            .map(|chunk| Restore { changed: vec![chunk], removed: Vec::new() })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::key::ConnectionKey;
+    use crate::ledger::Ledger;
+
+    #[test]
+    fn a_large_ledger_is_resumed_in_small_changes() {
+        let (mut saved, mut new) = (LedgerSnapshot::default(), Ledger::new());
+        for number in 0..5_000 {
+            saved.accounts.get_or_default(&ConnectionKey::new("p", &number.to_string()).unwrap());
+        }
+        for change in saved.resume_in(&new.snapshot(), Duration::ZERO) {
+            let before = new.tracked();
+            new.restore(&change);
+            assert!(new.tracked() - before <= 512);
+        }
+        assert_eq!(new.tracked(), 5_000);
     }
 }

@@ -110,10 +110,15 @@ impl Ledger {
 impl LedgerSnapshot {
     /// The chunks of the snapshot. [`Self::add`] them in this order to an empty snapshot.
     pub fn into_chunks(self) -> impl Iterator<Item = SnapshotChunk> {
+        self.into_chunks_of(CHUNK_BYTES)
+    }
+
+    /// Like [`Self::into_chunks`], with accounts of about this size in memory in each chunk.
+    pub(super) fn into_chunks_of(self, chunk_bytes: usize) -> impl Iterator<Item = SnapshotChunk> {
         let mut accounts = self.accounts.into_copies();
         let chunks = std::iter::from_fn(move || {
             let (mut chunk, mut bytes) = (Vec::new(), 0);
-            while bytes < CHUNK_BYTES
+            while bytes < chunk_bytes
                 && let Some((key, account)) = accounts.next()
             {
                 bytes += BYTES_PER_ACCOUNT + account.heap_bytes();

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use super::saver::{Found, Saver, TIMEOUT};
+use super::saver::{Found, Saver, TIMEOUT, compute};
 use super::{Continuity, has_opened};
 use crate::checkpoint::{Decoded, Label};
 use crate::clock;
@@ -13,9 +13,10 @@ use crate::consensus::committer::CommitError;
 use crate::consensus::submitter::Submitter;
 use crate::consensus::{Consensus, hold_connections};
 use crate::engine::healing::Lease;
-use crate::engine::ledger::{Command, Import, Level};
+use crate::engine::ledger::{Command, FileReport, Import, LedgerSnapshot, Level};
 use crate::events;
 use crate::kubernetes::Follows;
+use crate::stop_reason::StopReason;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -148,8 +149,9 @@ async fn restore(
     saver: &Saver,
     consensus: &Consensus,
     submitter: &Submitter,
-    Decoded { label, parts, snapshot }: Decoded,
+    decoded: Decoded,
 ) -> Result<bool, CommitError> {
+    let label = decoded.label;
     if label.cluster == consensus.identity().cluster() {
         // A former leader has restored one, and saved this.
         return Ok(false);
@@ -157,21 +159,11 @@ async fn restore(
     let mut levels = consensus.ledger().levels();
     drop(clock::timeout(LEVEL_TIMEOUT, levels.wait_for(|it| *it == Level::newest())).await);
     let (checkpoint, downtime) = (&saver.checkpoints.place, downtime(&label, clock::wall_now()));
-    let snapshot = snapshot.filter(|it| it.level() <= consensus.ledger().level());
-    let parts = parts.into_iter().map(|Import { fingerprint, mut entries }| {
-        entries.retain(|entry| snapshot.as_ref().is_none_or(|it| !it.covers(entry)));
-        let entries = entries.into_iter().filter_map(|entry| entry.after(downtime)).collect();
-        Import { fingerprint, entries }
-    });
-    let imports: Vec<_> = parts.filter(|it| !it.entries.is_empty()).map(Command::Import).collect();
     let file = saver.checkpoints.format.declaration(consensus.node());
-    let changes_entries = file.settings.as_ref().is_some_and(|it| !it.is_empty())
-        || snapshot.as_ref().is_some_and(|it| it.has_declared_entries());
-    let resumed = snapshot.map(|it| it.resume_in(&consensus.ledger().copy(), downtime));
-    let mut commands: Vec<_> = resumed.into_iter().flatten().map(Command::Restore).collect();
-    // The file comes before the export, so that what operators have set instead of its entries stays.
-    commands.extend(changes_entries.then_some(Command::Declare(file)));
-    commands.extend(imports);
+    let new = consensus.ledger().copy();
+    let commands = compute(move || to_commands(decoded, file, &new, downtime)).await;
+    let commands =
+        commands.map_err(|error| CommitError::Stopped { reason: StopReason::internal(error) })?;
     for command in commands {
         match commit(consensus, submitter, command).await {
             Err(CommitError::UpgradeNeeded(error)) => {
@@ -183,6 +175,30 @@ async fn restore(
     }
     events::info!(%checkpoint, is_final = label.is_final, ?downtime, "restored the checkpoint");
     Ok(true)
+}
+
+/// The commands that bring a checkpoint into the ledger `new`. This may compute for seconds.
+fn to_commands(
+    Decoded { parts, snapshot, .. }: Decoded,
+    file: FileReport,
+    new: &LedgerSnapshot,
+    downtime: Duration,
+) -> Vec<Command> {
+    let snapshot = snapshot.filter(|it| it.level() <= new.level());
+    let parts = parts.into_iter().map(|Import { fingerprint, mut entries }| {
+        entries.retain(|entry| snapshot.as_ref().is_none_or(|it| !it.covers(entry)));
+        let entries = entries.into_iter().filter_map(|entry| entry.after(downtime)).collect();
+        Import { fingerprint, entries }
+    });
+    let imports: Vec<_> = parts.filter(|it| !it.entries.is_empty()).map(Command::Import).collect();
+    let changes_entries = file.settings.as_ref().is_some_and(|it| !it.is_empty())
+        || snapshot.as_ref().is_some_and(|it| it.has_declared_entries());
+    let resumed = snapshot.map(|it| it.resume_in(new, downtime));
+    let mut commands: Vec<_> = resumed.into_iter().flatten().map(Command::Restore).collect();
+    // The file comes before the export, so that what operators have set instead of its entries stays.
+    commands.extend(changes_entries.then_some(Command::Declare(file)));
+    commands.extend(imports);
+    commands
 }
 
 /// Commits a command, unless another node leads or has opened the ledger by now. A snapshot would

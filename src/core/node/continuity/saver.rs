@@ -237,7 +237,7 @@ async fn within<T>(
     clock::timeout(limit, request).await.unwrap_or_else(|late| Err(late.to_string()))
 }
 
-async fn compute<T: Send + 'static>(
+pub(super) async fn compute<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, String> {
     tokio::task::spawn_blocking(work).await.map_err(|error| error.to_string())
