@@ -43,6 +43,7 @@ def test_one_apply_adds_nodes_to_a_running_deployment(workload, figures, set_up,
     figures.check(Figure("added to a running Deployment", seconds, FIRST_GRANT_SECONDS, 0))
 
 
+@pytest.mark.alone
 @pytest.mark.parametrize("run", range(RUNS))
 def test_scaling_through_zero_forgets_nothing_and_founds_one_cluster(workload, run):
     workload.apply([*STANDARD, "legacy helm"][run % 3], 0)
