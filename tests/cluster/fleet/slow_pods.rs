@@ -60,6 +60,8 @@ struct Call {
 }
 
 struct Run {
+    /// Dropped first, because a node cannot be reaped while its tracer delays it.
+    tracers: Vec<KillOnDrop>,
     fleet: Fleet,
     /// The leader, the other voters, and the learner.
     roles: Vec<usize>,
@@ -67,7 +69,6 @@ struct Run {
     clients: Vec<Throttler>,
     /// Each pod owns one with a rate limit, and one with a concurrency limit.
     connections: Vec<Connection>,
-    tracers: Vec<KillOnDrop>,
 }
 
 impl Run {
@@ -96,7 +97,7 @@ impl Run {
             .await;
         }
         let (roles, before) = (fleet.by_role(&PODS).await, fleet.api(0).status().await);
-        Self { fleet, roles, before, clients, connections, tracers: Vec::new() }
+        Self { tracers: Vec::new(), fleet, roles, before, clients, connections }
     }
 
     /// Begins a fault that needs no further action. Returns `None` if this machine cannot.
@@ -213,8 +214,9 @@ async fn a_leader_whose_disk_hangs_loses_its_lead_and_its_connections_and_says_w
     let Some(()) = run.begin(Fault::HungLeaderDisk).await else { return };
     run.call_all().await;
     let (sick, other) = (run.fleet.api(run.roles[0]), run.fleet.api(run.roles[1]));
-    let found = until_named(other.address, &["nodeStalled", "nodeUnhealthy"]).await;
+    let found = until_named(other.address, &["nodeStalled"]).await;
     found.check_names("nodeStalled", "check its disk");
+    assert!(!found.problems().contains(&"nodeUnhealthy"), "one cause has two findings");
     eventually("the probe names the disk", async || {
         sick.get("/readyz").await.is_some_and(|(_, it)| it.to_string().contains("DISK_STALLED"))
     })

@@ -12,9 +12,10 @@ pub(super) fn drop_repeated_facts(nodes: &mut [v1::Examination]) {
     let networks = nodes.iter().filter_map(|it| it.network.as_ref());
     let running: BTreeSet<u64> = networks.flat_map(|it| it.reached.iter().copied()).collect();
     // A replica that others reach is cut off, and its failing address shows where.
-    let down: BTreeSet<u64> =
-        silent.clone().map(|it| it.node).filter(|it| !running.contains(it)).collect();
-    let stalled = nodes.iter().filter(|it| it.stall.is_some()).map(|it| &it.description);
+    let down = silent.clone().map(|it| it.node).filter(|it| !running.contains(it));
+    let stalled = nodes.iter().filter(|it| it.stall.is_some());
+    let explained: BTreeSet<u64> = down.chain(stalled.clone().map(|it| it.node)).collect();
+    let stalled = stalled.map(|it| &it.description);
     let named: BTreeSet<String> =
         silent.map(|it| &it.description).chain(stalled).cloned().collect();
     for network in nodes.iter_mut().filter_map(|it| it.network.as_mut()) {
@@ -23,7 +24,7 @@ pub(super) fn drop_repeated_facts(nodes: &mut [v1::Examination]) {
             it.is_calling
                 || it.is_incompatible
                 || it.is_duplicate
-                || it.node.is_none_or(|node| !down.contains(&node))
+                || it.node.is_none_or(|node| !explained.contains(&node))
         });
     }
 }
