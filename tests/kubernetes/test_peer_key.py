@@ -1,7 +1,9 @@
 """Nodes generate one key, and a process without the key gets nothing from outside the pod."""
 
+import socket
+
 import pytest
-from harness import free_ports, wait_until
+from harness import PATIENCE, free_ports, wait_until
 
 from kubelet import status_of
 from meter import PER_MINUTE
@@ -50,3 +52,16 @@ def test_only_nodes_with_the_generated_key_join(fleet, tmp_path):
     )
     assert strangers[0].call("POST", "/v1/try", PER_MINUTE.request)[0] == 503
     assert not any("joining a cluster" in pod.node.output for pod in strangers)
+
+
+def test_a_handshake_with_a_busy_node_outlasts_a_ping(fleet, tmp_path):
+    pod, busy = fleet.create(), fleet.create()
+    pod.node.variables["TURNSTILE_PEER_KEY_DIR"] = str(tmp_path / pod.name)
+    with socket.create_server(busy.peer_address) as listener:
+        listener.settimeout(PATIENCE)
+        busy.show_as_running()
+        pod.start()
+        with listener.accept()[0] as link, link.makefile("rb") as hello:
+            link.settimeout(2)
+            with pytest.raises(TimeoutError):
+                hello.read()

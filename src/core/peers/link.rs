@@ -27,8 +27,12 @@ use crate::wire::peer;
 use crate::wire::v1;
 use crate::wire::v1::peer_service_client::PeerServiceClient;
 
-/// Covers the handshakes of TCP and of TLS, which take a round trip each.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+/// The kernel answers the handshake of TCP, also for a node that gets no CPU time.
+const TCP_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The handshake of TLS outlasts several pings. Beginning again with each ping would add work for
+/// the nodes that are too busy to finish one handshake.
+const TLS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long the other node may take to accept a session.
 const SESSION_START_TIMEOUT: Duration = Duration::from_secs(1);
@@ -100,8 +104,9 @@ pub(super) struct Link {
 
 impl Link {
     pub(super) fn new(address: &str, tls: Option<TlsClient>) -> Self {
+        let timeout = if tls.is_some() { TLS_TIMEOUT } else { TCP_TIMEOUT };
         let endpoint = Endpoint::from_shared(format!("http://{address}")).map(|endpoint| {
-            let endpoint = endpoint.connect_timeout(CONNECT_TIMEOUT).tcp_nodelay(true);
+            let endpoint = endpoint.connect_timeout(timeout).tcp_nodelay(true);
             let endpoint = endpoint
                 .http2_keep_alive_interval(KEEPALIVE_INTERVAL)
                 .keep_alive_timeout(KEEPALIVE_INTERVAL);
@@ -114,7 +119,7 @@ impl Link {
         Self {
             address: address.to_owned(),
             endpoint,
-            tls,
+            tls: tls.map(|tls| tls.with_tcp_timeout(TCP_TIMEOUT)),
             channel: Mutex::default(),
             relay_channel: Mutex::default(),
             observation: Mutex::default(),

@@ -4,6 +4,7 @@ use std::future::Future;
 use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
 use rustls::pki_types::ServerName;
@@ -17,6 +18,7 @@ use tonic::codegen::http::Uri;
 
 use super::from_files::FromFiles;
 use super::{SecurityError, TlsFiles, crypto_provider};
+use crate::clock;
 
 /// Opens connections to servers with certificates of known CAs.
 #[derive(Debug, Clone)]
@@ -24,6 +26,7 @@ pub struct TlsClient {
     config: FromFiles<ClientConfig>,
     /// The name that the certificate must have, instead of the host.
     server_name: Option<ServerName<'static>>,
+    tcp_timeout: Option<Duration>,
 }
 
 impl TlsClient {
@@ -47,12 +50,24 @@ impl TlsClient {
             config.alpn_protocols = vec![b"h2".to_vec()];
             Ok(config)
         })?;
-        Ok(Self { config, server_name })
+        Ok(Self { config, server_name, tcp_timeout: None })
+    }
+
+    /// Gives the handshake of TCP less time than the endpoint gives both handshakes.
+    #[cfg(feature = "node")]
+    pub(crate) fn with_tcp_timeout(self, timeout: Duration) -> Self {
+        Self { tcp_timeout: Some(timeout), ..self }
     }
 
     async fn connect(self, uri: Uri) -> io::Result<TokioIo<TlsStream<TcpStream>>> {
         let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
-        let stream = TcpStream::connect((host, uri.port_u16().unwrap_or(443))).await?;
+        let connecting = TcpStream::connect((host, uri.port_u16().unwrap_or(443)));
+        let stream = match self.tcp_timeout {
+            Some(timeout) => {
+                clock::timeout(timeout, connecting).await.map_err(|_| io::ErrorKind::TimedOut)?
+            }
+            None => connecting.await,
+        }?;
         stream.set_nodelay(true)?;
         let name = match self.server_name {
             Some(name) => name,

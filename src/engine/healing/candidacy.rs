@@ -5,8 +5,8 @@
 //! may have to wait for that holder's end.
 //!
 //! Promises: a second cluster is founded only by a majority of the listed nodes, which has not
-//! reached the first cluster for [`PATIENCE`]. Must not: be relied on for safety. That is the job of
-//! the mandate.
+//! reached the first cluster for [`PATIENCE`]. Must not: be relied on for safety. That is the job
+//! of the mandate.
 
 use std::time::Duration;
 

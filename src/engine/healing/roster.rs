@@ -75,8 +75,8 @@ impl<'a, A: Ord> Census<'a, A> {
         self.roster().map(|roster| roster.lease)
     }
 
-    /// How many nodes an empty cluster needs. The Lease rules out a second founder, so `expect` only
-    /// waits for pods that exist, and whose volumes may have a log.
+    /// How many nodes an empty cluster needs. The Lease rules out a second founder, so `expect`
+    /// only waits for pods that exist, and whose volumes may have a log.
     #[must_use]
     pub fn founders_needed(&self, expect: NonZeroUsize) -> NonZeroUsize {
         let pods = |roster: &Roster<A>| NonZeroUsize::new(roster.pods).unwrap_or(NonZeroUsize::MIN);

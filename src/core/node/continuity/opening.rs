@@ -56,8 +56,8 @@ impl Continuity {
         }
     }
 
-    /// Returns whether the cluster has the Lease, or needs none. Until then, the previous holder may
-    /// save a newer checkpoint.
+    /// Returns whether the cluster has the Lease, or needs none. Until then, the previous holder
+    /// may save a newer checkpoint.
     async fn wait_for_lease(&self, consensus: &Consensus) -> bool {
         let Some(kubernetes) = self.lease() else { return true };
         let (mut view, own) = (kubernetes.view(), Lease::Held(consensus.identity().cluster()));
@@ -195,7 +195,7 @@ fn to_commands(
         || snapshot.as_ref().is_some_and(|it| it.has_declared_entries());
     let resumed = snapshot.map(|it| it.resume_in(new, downtime));
     let mut commands: Vec<_> = resumed.into_iter().flatten().map(Command::Restore).collect();
-    // The file comes before the export, so that what operators have set instead of its entries stays.
+    // The file comes before the export, so that operators' changes of its entries stay.
     commands.extend(changes_entries.then_some(Command::Declare(file)));
     commands.extend(imports);
     commands
