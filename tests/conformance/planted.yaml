@@ -29,23 +29,23 @@ rust:
 
 python:
   a lost return:
-    file: turnstile/_slot.py
+    file: turnstile/_sessions/slot.py
     text: self._session.give_back(self._held)
     with: pass
   a wrong age of a grant:
-    file: turnstile/_messages.py
+    file: turnstile/_wire/messages.py
     text: message.stamp_nanos - _duration_nanos(message.age)
     with: message.stamp_nanos + _duration_nanos(message.age)
   a wrong age of a request:
-    file: turnstile/_pending.py
+    file: turnstile/_wire/pending.py
     text: to_duration(now - self.queued_at)
     with: to_duration((now - self.queued_at) // 100)
   reordering after a reconnect:
-    file: turnstile/_session_protocol.py
+    file: turnstile/_sessions/protocol.py
     text: "lambda pending: pending.queued_at"
     with: "lambda pending: -pending.queued_at"
   a leaked header:
-    file: turnstile/_report.py
+    file: turnstile/_wire/report.py
     text: name in ("date", "age")
     with: name.endswith(("date", "age"))
 

@@ -6,7 +6,7 @@ from celery_once import QueueOnce
 from sentry_sdk.integrations.celery import CeleryIntegration
 
 from turnstile import Deferred
-from turnstile._job import current_job
+from turnstile._jobs.job import current_job
 from turnstile.celery import TurnstileTask
 
 

@@ -14,7 +14,7 @@ import redis
 from celery import Celery
 from harness import wait_until
 
-from turnstile._celery_delay import send_later
+from turnstile._celery.delay import send_later
 
 from .celery_support import Jobs, Process, running_redis, running_worker
 

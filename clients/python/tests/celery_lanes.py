@@ -10,10 +10,10 @@ from celery import current_task
 from celery_jobs import QUICK, app, client, log, note, note_run
 from urllib3 import Retry
 
-from turnstile import _celery_shutdown
+from turnstile._celery import shutdown
 from turnstile.adaptors.requests import ThrottlingAdapter
 
-_celery_shutdown._CLOSING_SECONDS = 0.2
+shutdown._CLOSING_SECONDS = 0.2
 
 
 def steps(*steps):

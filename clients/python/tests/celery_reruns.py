@@ -11,7 +11,7 @@ from celery_jobs import QUICK, app, client, log, note, note_run
 
 import turnstile
 from turnstile import Deferred
-from turnstile._job import current_job
+from turnstile._jobs.job import current_job
 
 app.conf.accept_content = ["json", "pickle"]
 app.conf.task_routes = {"routed": {"exchange": "other", "routing_key": "elsewhere"}}

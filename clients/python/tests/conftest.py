@@ -72,7 +72,7 @@ def patience(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.fixture(autouse=True)
 def start_with_first_node(monkeypatch: pytest.MonkeyPatch) -> None:
     """Makes clients start with the first node instead of a random one."""
-    monkeypatch.setattr("turnstile._session.randrange", lambda _: 0)
+    monkeypatch.setattr("turnstile._sessions.session.randrange", lambda _: 0)
 
 
 @pytest.fixture(scope="session")

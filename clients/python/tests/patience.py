@@ -11,17 +11,22 @@ import re
 import pytest
 from harness import PATIENCE
 
-from turnstile._link import ANSWER_TIMEOUT_SECONDS
+from turnstile._wire.link import ANSWER_TIMEOUT_SECONDS
 
-_ANSWER_TIMEOUTS = [f"{it}.ANSWER_TIMEOUT_SECONDS" for it in ("_link", "_pending", "_session")]
+_ANSWER_TIMEOUTS = [
+    f"{it}.ANSWER_TIMEOUT_SECONDS" for it in ("_wire.link", "_wire.pending", "_sessions.session")
+]
 _TIMEOUTS = [
     *_ANSWER_TIMEOUTS,
-    *(f"{it}.FLUSH_SECONDS" for it in ("_hold_end", "_process", "_session", "_write_barriers")),
-    *(f"{it}.REPLY_TIMEOUT_SECONDS" for it in ("_allocation_run", "_json_call")),
-    "_faults.SETTLED_SECONDS",
+    *(
+        f"{it}.FLUSH_SECONDS"
+        for it in ("_holds.end", "_process", "_sessions.session", "_holds.write_barriers")
+    ),
+    *(f"{it}.REPLY_TIMEOUT_SECONDS" for it in ("_allocations.run", "_wire.json_call")),
+    "_wire.faults.SETTLED_SECONDS",
     "_penalty._TRY_FOR_SECONDS",
-    "_pending._RELEASE_TIMEOUT_SECONDS",
-    "_slot._RECONCILE_TIMEOUT_SECONDS",
+    "_wire.pending._RELEASE_TIMEOUT_SECONDS",
+    "_sessions.slot._RECONCILE_TIMEOUT_SECONDS",
 ]
 
 PATIENT = "import turnstile\n" + "".join(f"turnstile.{it} = {PATIENCE}\n" for it in _TIMEOUTS)

@@ -12,11 +12,11 @@ from google.rpc import error_details_pb2, status_pb2
 from harness import wait_until
 
 from turnstile import Connection, RateLimit
-from turnstile._answer import Answer
-from turnstile._grpc import Message
-from turnstile._link import Link
-from turnstile._pending import PendingAcquire
-from turnstile._session_protocol import SessionProtocol
+from turnstile._base.answer import Answer
+from turnstile._sessions.protocol import SessionProtocol
+from turnstile._wire.grpc import Message
+from turnstile._wire.link import Link
+from turnstile._wire.pending import PendingAcquire
 from turnstile.v1 import throttle_pb2 as v1
 
 T = TypeVar("T")
@@ -79,7 +79,13 @@ class ManualTime:
 def install_manual_time(monkeypatch: pytest.MonkeyPatch, tests: ModuleType) -> None:
     """Makes the ages of requests and grants independent of the speed of the machine."""
     clock, create = ManualTime(), PendingAcquire.__init__
-    for module in ("_link", "_messages", "_pending", "_session_protocol", "_slot"):
+    for module in (
+        "_wire.link",
+        "_wire.messages",
+        "_wire.pending",
+        "_sessions.protocol",
+        "_sessions.slot",
+    ):
         monkeypatch.setattr(f"turnstile.{module}.time", clock)
     monkeypatch.setattr(f"{__name__}.time", clock)
     monkeypatch.setattr(tests, "time", clock, raising=False)

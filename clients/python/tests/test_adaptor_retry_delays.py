@@ -206,13 +206,16 @@ import requests
 from celery import Celery
 from urllib3 import Retry
 
-from turnstile import Connection, RateLimit, Turnstile, _celery_pool
+from turnstile import Connection
+from turnstile import RateLimit
+from turnstile import Turnstile
+from turnstile._celery import pool
 from turnstile.adaptors.requests import ThrottlingAdapter
 from turnstile.celery import TurnstileTask
 
 URL = os.environ["REDIS_URL"]
 app, client = Celery("tests", broker=URL, backend=URL, task_cls=TurnstileTask), Turnstile()
-keeps = _celery_pool.Occupant.may_stay
+keeps = pool.Occupant.may_stay
 
 
 def keeps_on_a_busy_machine(*arguments):
@@ -222,7 +225,7 @@ def keeps_on_a_busy_machine(*arguments):
     return has_capacity
 
 
-_celery_pool.Occupant.may_stay = keeps_on_a_busy_machine
+pool.Occupant.may_stay = keeps_on_a_busy_machine
 
 
 @app.task(name="echo")

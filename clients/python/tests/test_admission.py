@@ -9,8 +9,8 @@ from collections import Counter
 import pytest
 
 from turnstile import Connection, DeadlineExceeded, NotNow, RateLimit, Scope
-from turnstile._grpc import Opened
-from turnstile._pending import PendingAcquire
+from turnstile._wire.grpc import Opened
+from turnstile._wire.pending import PendingAcquire
 
 from .patience import restore_answer_timeout
 from .recorder import CONNECTION, STREAM, answer, connected_protocol, granted, settled
@@ -23,7 +23,7 @@ BOUNDS = ["ANY_LANE", "SHORT_LANES", "RESENDS", "SMALL_GROUPS", "EMPTY_GROUPS"]
 def open_session(monkeypatch, bounds):
     restore_answer_timeout(monkeypatch)
     for bound, value in zip(BOUNDS, bounds, strict=True):
-        monkeypatch.setattr(f"turnstile._admission._FOR_{bound}", value)
+        monkeypatch.setattr(f"turnstile._sessions.admission._FOR_{bound}", value)
     protocol, link = connected_protocol()
     protocol.handle(Opened(STREAM))
     return protocol, link

@@ -13,7 +13,8 @@ from contextlib import contextmanager
 import pytest
 from harness import BINARY, NodeProcess, environment, wait_until
 
-from turnstile import AllocationClient, Closed, Superseded, _run_file
+from turnstile import AllocationClient, Closed, Superseded
+from turnstile._allocations import run_file
 
 from .test_fork import exit_code, fork
 
@@ -141,7 +142,7 @@ def test_a_child_without_a_folder_is_named_after_its_process(
     def refuse() -> None:
         raise PermissionError
 
-    monkeypatch.setattr(_run_file, "_folder", refuse)
+    monkeypatch.setattr(run_file, "_folder", refuse)
     with AllocationClient(name, nodes) as client:
         client.resource("api").acquire()
 

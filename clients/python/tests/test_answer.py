@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from harness import PATIENCE
 
-from turnstile._answer import Answer
+from turnstile._base.answer import Answer
 
 MAX_LINES = 10
 """More than any method of an answer runs."""

@@ -7,10 +7,10 @@ from typing import cast
 import pytest
 
 from turnstile import Superseded
-from turnstile._answer import Answer
-from turnstile._link import Link
-from turnstile._pending import PendingAcquire
-from turnstile._session_protocol import SessionProtocol
+from turnstile._base.answer import Answer
+from turnstile._sessions.protocol import SessionProtocol
+from turnstile._wire.link import Link
+from turnstile._wire.pending import PendingAcquire
 from turnstile.v1 import throttle_pb2 as v1
 
 from .recorder import CONNECTION, Recorder, answer, connected_protocol, granted, settled

@@ -12,11 +12,12 @@ import time
 import pytest
 from harness import IS_LONG, PATIENCE
 
-from turnstile import Connection, Credentials, RateLimit, Turnstile, Unavailable, _session
-from turnstile._answer import Answer
-from turnstile._link import Link
-from turnstile._pending import PendingAcquire
-from turnstile._session_protocol import SessionProtocol
+from turnstile import Connection, Credentials, RateLimit, Turnstile, Unavailable
+from turnstile._base.answer import Answer
+from turnstile._sessions import session as session_module
+from turnstile._sessions.protocol import SessionProtocol
+from turnstile._wire.link import Link
+from turnstile._wire.pending import PendingAcquire
 
 from .http_platform import hourly
 from .patience import restore_answer_timeout
@@ -104,7 +105,9 @@ def test_a_stall_before_a_ping_is_written_does_not_count_against_the_node(monkey
         assert link.check_liveness(time.monotonic()) > time.monotonic()
 
 
-@pytest.mark.parametrize(("owner", "step"), [(_session, "connect"), (SessionProtocol, "connected")])
+@pytest.mark.parametrize(
+    ("owner", "step"), [(session_module, "connect"), (SessionProtocol, "connected")]
+)
 def test_a_process_that_is_slow_to_open_each_session_is_served(
     shared_node, name, monkeypatch, owner, step
 ):

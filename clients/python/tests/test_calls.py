@@ -30,7 +30,7 @@ from turnstile import (
     WrongType,
     _process,
 )
-from turnstile._pending import HeldSlot
+from turnstile._wire.pending import HeldSlot
 
 SPACING = 0.3
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from harness import PATIENCE, environment
 
-from turnstile._celery_redis import _PRIVATE_METHODS
+from turnstile._celery.redis import _PRIVATE_METHODS
 
 from .celery_support import running_jobs
 from .test_celery_task import limited

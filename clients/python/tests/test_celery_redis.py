@@ -13,7 +13,7 @@ import pytest
 from harness import IS_LONG, NodeProcess, wait_until
 
 from turnstile import Turnstile
-from turnstile._celery_redis import KeptTasks
+from turnstile._celery.redis import KeptTasks
 
 from .celery_fleet import Fleet, limited, running_fleet
 from .celery_support import running_sentinel
@@ -132,7 +132,7 @@ def test_a_worker_without_turnstile_restores_an_overdue_task_and_it_is_not_doubl
     fleet: Fleet, tasks: KeptTasks, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     fleet.send_later(HOUR)
-    monkeypatch.setattr("turnstile._celery_redis._OVERDUE_SECONDS", -2)
+    monkeypatch.setattr("turnstile._celery.redis._OVERDUE_SECONDS", -2)
     overdue, _ = fleet.send_later(0.001)
     with fleet.app.connection_for_read() as connection:
         channel = connection.default_channel

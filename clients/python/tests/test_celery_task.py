@@ -17,7 +17,7 @@ from celery.exceptions import Reject, Retry
 from harness import ROOT, NodeProcess, environment, labels, wait_until
 
 from turnstile import Connection, InvalidInput, RateLimit, Turnstile
-from turnstile._job import current_job
+from turnstile._jobs.job import current_job
 from turnstile.celery import TurnstileTask
 from turnstile.testing import FakeTurnstile
 

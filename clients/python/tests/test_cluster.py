@@ -34,7 +34,7 @@ from turnstile import (
     Unavailable,
     throttle,
 )
-from turnstile._link import Link
+from turnstile._wire.link import Link
 
 from .patience import restore_answer_timeout
 from .test_tickets import is_granted

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from turnstile import Connection, InvalidInput, RateLimit, Turnstile, WrongType
-from turnstile._pending import PendingAcquire
+from turnstile._wire.pending import PendingAcquire
 
 LIMIT = {"requestCount": 3, "windowSeconds": 60}
 

@@ -25,8 +25,8 @@ from turnstile import (
     Turnstile,
     Unavailable,
 )
-from turnstile._grpc import GrpcConnection
-from turnstile._pending import PendingAcquire
+from turnstile._wire.grpc import GrpcConnection
+from turnstile._wire.pending import PendingAcquire
 
 from .patience import lengthen_timeouts, restore_answer_timeout
 from .recorder import settled

@@ -196,7 +196,7 @@ def test_a_proxy_may_report_a_killed_node_as_internal(
 
 
 def test_a_proxy_may_end_each_long_session_as_internal(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("turnstile._faults.SETTLED_SECONDS", 0)
+    monkeypatch.setattr("turnstile._wire.faults.SETTLED_SECONDS", 0)
     acquires = count()
 
     def proxy(stream: Stream, request_id: str) -> None:

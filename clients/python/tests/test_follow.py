@@ -15,8 +15,8 @@ import requests
 import urllib3
 
 from turnstile import Connection, Follow, InvalidInput, RateLimit, Reading, WrongType
-from turnstile._messages import describe_blocker, to_limit
-from turnstile._scoping import JobScoping
+from turnstile._jobs.scoping import JobScoping
+from turnstile._wire.messages import describe_blocker, to_limit
 from turnstile.adaptors._tokens import estimate
 from turnstile.testing import FakeTurnstile
 from turnstile.v1 import throttle_pb2 as v1

@@ -23,9 +23,9 @@ from turnstile import (
     Turnstile,
     throttle,
 )
-from turnstile._log import ClientLog
-from turnstile._pending import PendingAcquire, UnaryCall
-from turnstile._session import Session
+from turnstile._base.log import ClientLog
+from turnstile._sessions.session import Session
+from turnstile._wire.pending import PendingAcquire, UnaryCall
 
 from .test_asyncio import wait_until_queued
 

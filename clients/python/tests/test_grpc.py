@@ -10,7 +10,15 @@ import h2.events
 import h2.settings
 import pytest
 
-from turnstile._grpc import UNAVAILABLE, Ended, Event, GrpcConnection, Message, NodeFailed, Opened
+from turnstile._wire.grpc import (
+    UNAVAILABLE,
+    Ended,
+    Event,
+    GrpcConnection,
+    Message,
+    NodeFailed,
+    Opened,
+)
 
 HEADERS = [(":status", "200"), ("content-type", "application/grpc")]
 

@@ -11,8 +11,9 @@ from contextlib import suppress
 
 import pytest
 
-from turnstile import Turnstile, _hold_end, _write_barriers, throttle
-from turnstile._link import Link
+from turnstile import Turnstile, throttle
+from turnstile._holds import end, write_barriers
+from turnstile._wire.link import Link
 
 from .http_answers import Answer
 from .http_platform import LIBRARIES
@@ -134,10 +135,10 @@ def test_a_process_may_be_frozen_after_its_request(client, name, platform, libra
 
 def test_a_call_returns_without_a_node(node, name, monkeypatch):
     # Not even this bound must pass.
-    for module in (_write_barriers, _hold_end):
+    for module in (write_barriers, end):
         monkeypatch.setattr(module, "FLUSH_SECONDS", 3600)
     # No node will confirm the end when the client closes.
-    monkeypatch.setattr("turnstile._session.FLUSH_SECONDS", 0)
+    monkeypatch.setattr("turnstile._sessions.session.FLUSH_SECONDS", 0)
     with Turnstile([node.address]) as client:
         assert client.throttle(places(name), lambda: node.kill() or "result") == "result"
 

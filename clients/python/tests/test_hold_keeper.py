@@ -9,9 +9,9 @@ from types import SimpleNamespace
 import pytest
 
 from turnstile import HoldLost, Refused, Unavailable
-from turnstile._hold_keeper import HoldKeeper, NodeLease
-from turnstile._log import ClientLog
-from turnstile._messages import to_duration
+from turnstile._base.log import ClientLog
+from turnstile._holds.keeper import HoldKeeper, NodeLease
+from turnstile._wire.messages import to_duration
 from turnstile.v1 import throttle_pb2 as v1
 
 RENEWED = v1.Renewal(outcome=v1.RENEWAL_OUTCOME_RENEWED, lease=to_duration(30 * 10**9))
@@ -42,7 +42,7 @@ class Rig:
 def rig(monkeypatch):
     rig = Rig()
     clock = SimpleNamespace(**{**vars(time), "monotonic": lambda: rig.now})
-    for module in ("_hold_keeper", "_hold_calls"):
+    for module in ("_holds.keeper", "_holds.calls"):
         monkeypatch.setattr(f"turnstile.{module}.time", clock)
     return rig
 

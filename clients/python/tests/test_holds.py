@@ -27,7 +27,7 @@ from turnstile import (
     current_hold,
     throttle,
 )
-from turnstile._lease import to_text
+from turnstile._holds.lease import to_text
 
 from .patience import PATIENT
 from .test_cluster import owner_of

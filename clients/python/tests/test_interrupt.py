@@ -12,7 +12,7 @@ from subprocess import PIPE
 
 from harness import IS_LONG, MEASUREMENTS, NodeProcess, environment, labels, wait_until
 
-from turnstile._interrupt import InterruptWatch
+from turnstile._sessions.interrupt import InterruptWatch
 
 from .patience import without_slowness
 

@@ -12,8 +12,8 @@ import pytest
 from harness import PATIENCE, wait_until
 
 from turnstile import Connection, Deferred, Headroom, NotNow, RateLimit, Turnstile
-from turnstile._deferrals import Deferral
-from turnstile._job import Job, current_job
+from turnstile._jobs.deferrals import Deferral
+from turnstile._jobs.job import Job, current_job
 from turnstile.testing import FakeTurnstile
 
 

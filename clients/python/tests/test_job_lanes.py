@@ -8,9 +8,9 @@ import pytest
 from harness import PATIENCE, labels, until
 
 from turnstile import Connection, RateLimit, Turnstile
-from turnstile._alarm import Alarm
-from turnstile._job import Job
-from turnstile._room import Room
+from turnstile._jobs.alarm import Alarm
+from turnstile._jobs.job import Job
+from turnstile._jobs.room import Room
 
 FREED = 3
 
@@ -18,8 +18,8 @@ FREED = 3
 @pytest.fixture(autouse=True)
 def long_offers(monkeypatch: pytest.MonkeyPatch) -> None:
     """On a busy machine, an offer would end before the older job makes its next call."""
-    monkeypatch.setattr("turnstile._wait._MAX_KEPT_SECONDS", 600)
-    monkeypatch.setattr("turnstile._lanes._JITTER_SECONDS", 600)
+    monkeypatch.setattr("turnstile._jobs.wait._MAX_KEPT_SECONDS", 600)
+    monkeypatch.setattr("turnstile._jobs.lanes._JITTER_SECONDS", 600)
 
 
 @pytest.mark.parametrize("is_cancelled", [False, True])

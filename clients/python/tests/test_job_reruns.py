@@ -17,8 +17,8 @@ from turnstile import (
     Turnstile,
     dismiss_deferral,
 )
-from turnstile._handover import Handover
-from turnstile._job import Job
+from turnstile._jobs.handover import Handover
+from turnstile._jobs.job import Job
 
 
 class ImpatientJob(Job):
@@ -92,7 +92,7 @@ def test_later_calls_on_the_connection_repeat_the_deferral(client, full, name) -
 
 
 def test_endless_retries_end_with_a_wait_and_another_run(client, full, monkeypatch) -> None:
-    monkeypatch.setattr("turnstile._deferrals.ECHO_SECONDS", 0)
+    monkeypatch.setattr("turnstile._jobs.deferrals.ECHO_SECONDS", 0)
     job = ImpatientJob()
     with job.running():
         deferred(client, full)

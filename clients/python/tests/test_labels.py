@@ -11,7 +11,7 @@ import pytest
 from harness import PATIENCE, labels, wait_until
 
 from turnstile import Connection, InvalidInput, RateLimit, Superseded, WrongType
-from turnstile._job import Job, to_label
+from turnstile._jobs.job import Job, to_label
 from turnstile.testing import FakeTurnstile
 
 from .http_platform import LIBRARIES

@@ -9,7 +9,7 @@ import pytest
 from harness import PATIENCE
 
 from turnstile import Connection, Headroom, InvalidInput, NotNow, RateLimit, WrongType
-from turnstile._messages import describe_blocker, explain_refusal, to_duration, to_limit
+from turnstile._wire.messages import describe_blocker, explain_refusal, to_duration, to_limit
 from turnstile.v1 import throttle_pb2 as v1
 
 KINDS = [

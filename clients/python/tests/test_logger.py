@@ -22,7 +22,7 @@ from turnstile import (
     Turnstile,
     WrongType,
 )
-from turnstile._log import ClientLog, NodeLog
+from turnstile._base.log import ClientLog, NodeLog
 
 SECRET = Credentials(token="not-for-any-log")
 
@@ -41,7 +41,7 @@ class Recorded(list[str]):
 
 @pytest.fixture
 def log(monkeypatch: pytest.MonkeyPatch) -> Recorded:
-    monkeypatch.setattr("turnstile._readiness.CHECK_SECONDS", 0.05)
+    monkeypatch.setattr("turnstile._sessions.readiness.CHECK_SECONDS", 0.05)
     return Recorded()
 
 
@@ -50,7 +50,7 @@ def test_many_long_waits_are_one_warning(
 ) -> None:
     count = 100_000 if IS_LONG else 500
     hourly = Connection("test", "a b", rate_limit=RateLimit(1, 3600))
-    monkeypatch.setattr("turnstile._log.LONG_WAIT_SECONDS", 3600)
+    monkeypatch.setattr("turnstile._base.log.LONG_WAIT_SECONDS", 3600)
 
     async def main() -> None:
         async with AsyncTurnstile([node.address], SECRET, logger=log) as client:
@@ -60,7 +60,7 @@ def test_many_long_waits_are_one_warning(
                 wait_until, lambda: metric(node, "turnstile_queued_requests") == count, 300
             )
             log.clear()
-            monkeypatch.setattr("turnstile._log.LONG_WAIT_SECONDS", 0)
+            monkeypatch.setattr("turnstile._base.log.LONG_WAIT_SECONDS", 0)
             await asyncio.to_thread(wait_until, lambda: log)
             stalls = client._handle.sessions.first._stalls
             check_at = stalls._check_at
@@ -113,7 +113,7 @@ def test_a_failover_a_lost_cluster_and_its_return_are_reported(
 def test_a_long_wait_for_a_share_is_reported(
     shared_node: NodeProcess, log: Recorded, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("turnstile._log.LONG_WAIT_SECONDS", 0.05)
+    monkeypatch.setattr("turnstile._base.log.LONG_WAIT_SECONDS", 0.05)
     with ThreadPoolExecutor() as pool, suppress(Closed):
         with AllocationClient(name, [shared_node.address], logger=log) as client:
             waiter = pool.submit(client.resource(name).acquire)

@@ -32,8 +32,8 @@ CALLS = 100_000 if IS_LONG else 12_000
 def small_sessions(monkeypatch):
     """Admits four calls of a backlog, so that a few calls can stand for thousands."""
     for bound, value in {"_FOR_ANY_LANE": 4, "_FOR_SHORT_LANES": 6, "_SHORT_LANE": 1}.items():
-        monkeypatch.setattr(f"turnstile._admission.{bound}", value)
-    monkeypatch.setattr("turnstile._admission._FOR_SMALL_GROUPS", 0)
+        monkeypatch.setattr(f"turnstile._sessions.admission.{bound}", value)
+    monkeypatch.setattr("turnstile._sessions.admission._FOR_SMALL_GROUPS", 0)
 
 
 async def start(client, connection, count, **options):

@@ -11,8 +11,8 @@ from unittest import mock
 import pytest
 from harness import PATIENCE
 
-from turnstile._answer import Answer
-from turnstile._loop_inbox import completion
+from turnstile._base.answer import Answer
+from turnstile._base.loop_inbox import completion
 
 
 def test_each_burst_of_answers_wakes_the_loop_once() -> None:

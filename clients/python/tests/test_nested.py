@@ -28,7 +28,7 @@ from turnstile import (
     Scope,
     throttle,
 )
-from turnstile._job import Job
+from turnstile._jobs.job import Job
 from turnstile.testing import FakeTurnstile
 
 from .http_platform import LIBRARIES
@@ -255,7 +255,7 @@ def test_a_thread_that_is_left_behind_runs_after_the_outer_call(either, name):
 def test_a_wait_that_is_not_visible_fails_after_a_lease(either, name, monkeypatch):
     def skip(seconds):
         clock = SimpleNamespace(monotonic=lambda: time.monotonic() + seconds)
-        monkeypatch.setattr("turnstile._deadlocks.time", clock)
+        monkeypatch.setattr("turnstile._holds.deadlocks.time", clock)
 
     async def outer():
         task = asyncio.create_task(either.aio.throttle(places(name, lease=600), lambda: None))

@@ -11,7 +11,7 @@ import numpy as np
 import pytest
 
 from turnstile import Connection, InvalidInput, RateLimit, TokenCount, WrongType
-from turnstile._pending import PendingAcquire
+from turnstile._wire.pending import PendingAcquire
 from turnstile.testing import FakeTurnstile
 
 THREES = [

@@ -8,7 +8,7 @@ import pytest
 from harness import PATIENCE, Cluster, metric, wait_until
 
 from turnstile import AlreadyGranted, Connection, RateLimit, Turnstile
-from turnstile._session import Session
+from turnstile._sessions.session import Session
 
 CONNECTIONS = [
     Connection("owners", str(number), rate_limit=RateLimit(1_000_000, 1)) for number in range(30)
@@ -28,7 +28,7 @@ def any_client_is_busy(monkeypatch: pytest.MonkeyPatch) -> None:
         "RECONNECT_SECONDS": 0.1,
         "IDLE_SECONDS": 3600,
     }.items():
-        monkeypatch.setattr(f"turnstile._owner_sessions._{setting}", value)
+        monkeypatch.setattr(f"turnstile._sessions.owners._{setting}", value)
 
 
 def others(client: Turnstile) -> list[Session]:

@@ -11,9 +11,9 @@ import pytest
 from harness import PATIENCE, free_addresses
 
 from turnstile import Unavailable, _process
-from turnstile._pending import UnaryCall
 from turnstile._process import SessionHandle
-from turnstile._session import Session
+from turnstile._sessions.session import Session
+from turnstile._wire.pending import UnaryCall
 
 
 @pytest.fixture(autouse=True)

@@ -11,7 +11,7 @@ import pytest
 from harness import BINARY, PATIENCE, Cluster, free_ports, wait_until
 
 from turnstile import Connection, DeadlineExceeded, RateLimit, Turnstile, Unavailable
-from turnstile._json_call import call_http
+from turnstile._wire.json_call import call_http
 
 from .patience import restore_answer_timeout
 
@@ -39,7 +39,7 @@ def reasons(monkeypatch: pytest.MonkeyPatch) -> list[str]:
         seen.append("" if status == 200 else f"{address}: {json.loads(body)['detail']}")
         return status, body
 
-    monkeypatch.setattr("turnstile._readiness.call_http", record)
+    monkeypatch.setattr("turnstile._sessions.readiness.call_http", record)
     return seen
 
 

@@ -10,8 +10,8 @@ from harness import PATIENCE, wait_until
 from urllib3 import Retry
 
 from turnstile import Connection, CostOverLimit, Credentials, Follow, NotNow, RateLimit, Reading
-from turnstile._log import ClientLog
-from turnstile._session import Session
+from turnstile._base.log import ClientLog
+from turnstile._sessions.session import Session
 from turnstile.testing import FakeTurnstile
 
 from .http_answers import Answer

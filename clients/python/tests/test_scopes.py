@@ -17,8 +17,8 @@ from turnstile import (
     Scope,
     throttle,
 )
-from turnstile._job import Job, scoped
-from turnstile._scoping import JobScoping
+from turnstile._jobs.job import Job, scoped
+from turnstile._jobs.scoping import JobScoping
 from turnstile.testing import FakeTurnstile
 
 from .http_answers import Answer

@@ -18,10 +18,10 @@ from turnstile import (
     Scope,
     Unavailable,
 )
-from turnstile._grpc import Ended, NodeFailed, Opened
-from turnstile._link import Link
-from turnstile._messages import to_limit
-from turnstile._pending import PendingAcquire, UnaryCall
+from turnstile._wire.grpc import Ended, NodeFailed, Opened
+from turnstile._wire.link import Link
+from turnstile._wire.messages import to_limit
+from turnstile._wire.pending import PendingAcquire, UnaryCall
 from turnstile.v1 import throttle_pb2 as v1
 
 from .patience import restore_answer_timeout

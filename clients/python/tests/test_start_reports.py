@@ -10,11 +10,11 @@ from typing import Any, cast
 import pytest
 
 from turnstile import Permit
-from turnstile._link import Link
-from turnstile._pending import PendingAcquire
-from turnstile._session import Session
-from turnstile._session_protocol import SessionProtocol
-from turnstile._slot import SessionSlot
+from turnstile._sessions.protocol import SessionProtocol
+from turnstile._sessions.session import Session
+from turnstile._sessions.slot import SessionSlot
+from turnstile._wire.link import Link
+from turnstile._wire.pending import PendingAcquire
 from turnstile.permit import report_start
 
 from .recorder import CONNECTION, STREAM, Recorder, answer, connected_protocol, granted, settled

@@ -22,7 +22,7 @@ from temporalio.exceptions import ActivityError, ApplicationError, CancelledErro
 from temporalio.worker import Replayer, Worker, WorkerTuner
 
 from turnstile import DeadlineExceeded, Deferred, InvalidInput, RateLimit
-from turnstile._job import scoped
+from turnstile._jobs.job import scoped
 from turnstile.temporal import DEFERRED_ERROR_TYPE, TurnstilePlugin
 
 from .temporal_rig import Rig, with_both_kinds, with_rig

@@ -19,7 +19,7 @@ from temporalio.converter import DataConverter, PayloadCodec
 from temporalio.worker import Replayer, UnsandboxedWorkflowRunner
 
 from turnstile import InvalidInput, Turnstile
-from turnstile._job import scoped
+from turnstile._jobs.job import scoped
 from turnstile.temporal import TurnstilePlugin
 from turnstile.temporal._attempt import _has_cancel_exception
 from turnstile.temporal._codec import HeaderCodec

@@ -96,7 +96,7 @@ def outcomes(
         lengthen_timeouts(patch)
         # On a busy machine, these times would pass while a test holds all slots.
         patch.setattr("turnstile.temporal._seats._STALL_SECONDS", 600)
-        patch.setattr("turnstile._wait._MAX_KEPT_SECONDS", 600)
+        patch.setattr("turnstile._jobs.wait._MAX_KEPT_SECONDS", 600)
         return asyncio.run(main(client))
 
 

@@ -23,8 +23,8 @@ from turnstile import (
     current_hold,
     throttle,
 )
-from turnstile._fake_holds import FakeHolds
-from turnstile._job import Job
+from turnstile._fakes.holds import FakeHolds
+from turnstile._jobs.job import Job
 from turnstile.testing import FakeTurnstile, ManualClock
 
 
@@ -88,7 +88,7 @@ def test_threads_wait_for_the_places_of_each_other(fake):
 
 
 def test_tasks_get_places_by_niceness_while_holders_take_real_time(fake, monkeypatch):
-    monkeypatch.setattr("turnstile._fake_tasks.PATIENCE_SECONDS", PATIENCE)
+    monkeypatch.setattr("turnstile._fakes.tasks.PATIENCE_SECONDS", PATIENCE)
     served = []
 
     async def call(niceness):

@@ -21,8 +21,8 @@ from turnstile import (
     Turnstile,
     Unavailable,
 )
-from turnstile._link import Link
-from turnstile._pending import PendingAcquire
+from turnstile._wire.link import Link
+from turnstile._wire.pending import PendingAcquire
 from turnstile.v1 import throttle_pb2 as v1
 
 from .recorder import CONNECTION, Recorder, answer, connected_protocol, settled

@@ -29,12 +29,12 @@ from turnstile import (
     Turnstile,
     throttle,
 )
-from turnstile._causes import CauseLookups
-from turnstile._grpc import UNAVAILABLE, Ended, Opened
-from turnstile._job import Job
-from turnstile._pending import PendingAcquire, UnaryCall
-from turnstile._session import Session
-from turnstile._tracing import WaitSpan
+from turnstile._jobs.job import Job
+from turnstile._sessions.causes import CauseLookups
+from turnstile._sessions.session import Session
+from turnstile._sessions.tracing import WaitSpan
+from turnstile._wire.grpc import UNAVAILABLE, Ended, Opened
+from turnstile._wire.pending import PendingAcquire, UnaryCall
 
 from .http_platform import LIBRARIES, hourly
 from .otlp_receiver import attributes_of, running_receiver
@@ -275,14 +275,18 @@ def test_the_program_of_the_page_exports_its_waits(receiver, shared_node, tmp_pa
 
 WITHOUT_TRACING = """
 import sys
-from turnstile import Connection, RateLimit, Turnstile, _pending, _tracing
+from turnstile import Connection
+from turnstile import RateLimit
+from turnstile import Turnstile
+from turnstile._wire import pending as pending_module
+from turnstile._sessions import tracing as tracing_module
 
 connection = Connection("test", "untraced", rate_limit=RateLimit(9, 1))
 Turnstile().throttle(connection, lambda: None)
 assert not [name for name in sys.modules if name.startswith("opentelemetry")]
 
 import opentelemetry.trace
-assert _tracing.begin_wait(_pending.PendingAcquire.of(connection)) is None
+assert tracing_module.begin_wait(pending_module.PendingAcquire.of(connection)) is None
 """
 
 

@@ -7,9 +7,9 @@ from typing import cast
 
 import pytest
 
-from turnstile._grpc import Ended, Message, NodeFailed, Opened
-from turnstile._link import Link
-from turnstile._pending import UnaryCall
+from turnstile._wire.grpc import Ended, Message, NodeFailed, Opened
+from turnstile._wire.link import Link
+from turnstile._wire.pending import UnaryCall
 
 from .recorder import STREAM, Recorder, connected_protocol, details
 

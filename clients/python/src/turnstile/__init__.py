@@ -6,8 +6,11 @@
 'response'
 """
 
-from ._job import dismiss_deferral
-from ._log import Logger
+import typing as _typing
+
+from . import _moved
+from ._base.log import Logger
+from ._jobs.job import dismiss_deferral
 from .aio import AsyncTurnstile
 from .allocation import Allocation, AllocationClient
 from .client import Turnstile
@@ -50,6 +53,10 @@ from .hold import Hold, current_hold
 from .permit import AsyncPermit, Permit, Reconciled, TokenCount
 from .reading import Reading
 from .throttling import AsyncThrottling, BlockingThrottling, OnUnreachable
+
+# A type checker would accept any misspelt name.
+if not _typing.TYPE_CHECKING:
+    __getattr__ = _moved.moved_module
 
 __all__ = [
     "Algorithm",

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import os
 
-from ._owner_sessions import OwnerSessions
+from ._base.spelling import variable
 from ._penalty import Penalty
 from ._process import Pickled, SessionHandle
-from ._spelling import variable
+from ._sessions.owners import OwnerSessions
 
 _embedded: list[tuple[int, SessionHandle]] = []
 """The handles of embedded nodes, oldest first, each with the process that has started it."""

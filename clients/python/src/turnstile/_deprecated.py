@@ -6,10 +6,9 @@ import inspect
 import uuid
 import warnings
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
-if TYPE_CHECKING:
-    from .permit import TokenCount
+_Count = TypeVar("_Count")
 
 FormerRequestId = bytes
 """The 16 bytes of a UUID."""
@@ -18,7 +17,7 @@ FormerRequestId = bytes
 def _warn(former: str, replacement: str) -> None:
     # The warning names the caller's line, because Python's filters select warnings by module.
     frame, level = inspect.currentframe(), 1
-    while frame is not None and frame.f_globals.get("__package__") == __package__:
+    while frame is not None and f"{frame.f_globals.get('__name__')}.".startswith(f"{__package__}."):
         frame, level = frame.f_back, level + 1
     warnings.warn(f"{former} is deprecated: use {replacement}", DeprecationWarning, level)
 
@@ -47,22 +46,22 @@ class PermitAliases:
         return self.owner_generation
 
 
-class ReconciledAliases:
+class ReconciledAliases(Generic[_Count]):
     """The former attribute of :class:`~turnstile.Reconciled`."""
 
     __slots__ = ()
 
     if TYPE_CHECKING:
-        overage: TokenCount
+        overage: _Count
 
     @property
-    def owed(self) -> TokenCount:
+    def owed(self) -> _Count:
         """Deprecated: use ``overage``."""
         _warn("Reconciled.owed", "overage")
         return self.overage
 
 
-def overage_of(overage: TokenCount | None, owed: TokenCount | None) -> TokenCount:
+def overage_of(overage: _Count | None, owed: _Count | None) -> _Count:
     """The argument ``overage`` of :class:`~turnstile.Reconciled`, under either of its names."""
     # `dataclasses.replace(reconciled, owed=…)` passes both, and means the former name.
     if owed is not None:

@@ -9,13 +9,13 @@ import socket
 from collections.abc import Mapping
 from typing import IO
 
-from ._default_sigterm import replace_default
-from ._late_death import die_after
-from ._locks import after_fork
-from ._log import ClientLog
-from ._readiness import CHECK_SECONDS, why_not_ready
-from ._spelling import variable
-from ._started_nodes import OwnNode, settings_as_flags
+from ._base.locks import after_fork
+from ._base.log import ClientLog
+from ._base.spelling import variable
+from ._sessions.readiness import CHECK_SECONDS, why_not_ready
+from ._started.default_sigterm import replace_default
+from ._started.late_death import die_after
+from ._started.nodes import OwnNode, settings_as_flags
 from .credentials import Credentials
 from .errors import Unavailable
 

@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from urllib.parse import quote
 
 from . import _check
-from ._faults import NodeFaults
-from ._grpc import NodeFailed
-from ._job import scoped
-from ._json_call import call_json, to_fault
-from ._messages import upgrade_needed
+from ._jobs.job import scoped
+from ._wire.faults import NodeFaults
+from ._wire.grpc import NodeFailed
+from ._wire.json_call import call_json, to_fault
+from ._wire.messages import upgrade_needed
 from .connection import Connection, ConnectionLike
 from .credentials import Credentials
 from .errors import InvalidInput, Refused, Unavailable

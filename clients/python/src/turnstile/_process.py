@@ -11,16 +11,16 @@ from dataclasses import dataclass, field
 from typing import TypeAlias
 
 from . import _check
-from ._hold_calls import FLUSH_SECONDS
+from ._base.locks import after_fork, new_lock
+from ._base.log import ClientLog, Logger, check_logger
+from ._base.spelling import DEFAULT_NODE, variable
+from ._holds.calls import FLUSH_SECONDS
 from ._ids import IdOptions
-from ._link import split_address
-from ._locks import after_fork, new_lock
-from ._log import ClientLog, Logger, check_logger
-from ._owner_sessions import OwnerSessions
 from ._penalty import Penalty, penalize
-from ._pending import PendingAcquire
-from ._spelling import DEFAULT_NODE, variable
-from ._started_nodes import OwnNode, address_for_others, find_binary, is_started_here
+from ._sessions.owners import OwnerSessions
+from ._started.nodes import OwnNode, address_for_others, find_binary, is_started_here
+from ._wire.link import split_address
+from ._wire.pending import PendingAcquire
 from .credentials import Credentials, check_credentials
 from .errors import BoundReached, Closed, InvalidInput, WrongType
 

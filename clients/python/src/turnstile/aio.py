@@ -6,17 +6,17 @@ import asyncio
 from collections.abc import Sequence
 from types import TracebackType
 
+from ._base.log import Logger
+from ._base.loop_inbox import completion
 from ._check import NANOS
+from ._holds.lease import Lease
+from ._holds.nesting import InnerCall
 from ._ids import IdOptions
-from ._lease import Lease
-from ._log import Logger
-from ._loop_inbox import completion
-from ._nesting import InnerCall
 from ._penalty import Penalty
-from ._pending import PendingAcquire
 from ._process import DEFAULT_MAX_WAITING, SessionHandle
-from ._slot import SessionSlot
-from ._tracing import begin_wait, ends_wait
+from ._sessions.slot import SessionSlot
+from ._sessions.tracing import begin_wait, ends_wait
+from ._wire.pending import PendingAcquire
 from .connection import ConnectionLike
 from .credentials import Credentials
 from .permit import Slot

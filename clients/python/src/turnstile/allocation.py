@@ -11,11 +11,11 @@ from collections.abc import Callable, Sequence
 from types import TracebackType
 from typing import NoReturn
 
-from ._allocation_run import AllocationRun
-from ._locks import after_fork, new_lock
-from ._log import ClientLog, Logger
+from ._allocations.run import AllocationRun
+from ._allocations.share import Share
+from ._base.locks import after_fork, new_lock
+from ._base.log import ClientLog, Logger
 from ._process import check_nodes
-from ._share import Share
 from .credentials import Credentials, check_credentials
 from .errors import InvalidInput
 

@@ -17,8 +17,8 @@ from functools import partial
 from typing import Any
 
 from . import _check
+from ._jobs.scoping import JobScoping
 from ._process import flush_holds
-from ._scoping import JobScoping
 
 _OLDEST_VERSION, _FIRST_UNSUPPORTED_VERSION = (5, 4), (6, 0)
 _REQUIREMENT = "turnstile.celery needs Celery 5.4 or a later 5.x"
@@ -36,17 +36,17 @@ if not _OLDEST_VERSION <= _version < _FIRST_UNSUPPORTED_VERSION:
 from celery.exceptions import Ignore, Retry  # noqa: E402
 from celery.signals import before_task_publish, worker_process_shutdown  # noqa: E402
 
-from ._celery_inheritance import (  # noqa: E402
+from ._celery.inheritance import (  # noqa: E402
     INHERITED_HEADER,
     SCOPING_HEADER,
     headers_of,
     inheritance,
     inherited_scoping,
 )
-from ._celery_message import attach_receipts  # noqa: E402
-from ._celery_run import DefaultSeconds, TaskRun  # noqa: E402
-from ._celery_state import backend_for  # noqa: E402
-from ._celery_worker import prepare_workers  # noqa: E402
+from ._celery.message import attach_receipts  # noqa: E402
+from ._celery.run import DefaultSeconds, TaskRun  # noqa: E402
+from ._celery.state import backend_for  # noqa: E402
+from ._celery.worker import prepare_workers  # noqa: E402
 
 __all__ = ["TurnstileTask"]
 

@@ -10,21 +10,21 @@ from types import TracebackType
 from typing import Any
 
 from . import _check
+from ._base.log import ClientLog, Logger
+from ._base.spelling import path, variable
 from ._check import NANOS
 from ._default_handle import add_embedded
 from ._embedded_node import EmbeddedNode
+from ._holds.lease import Lease
+from ._holds.nesting import InnerCall
 from ._ids import IdOptions
-from ._interrupt import blocks_exit
-from ._lease import Lease
-from ._log import ClientLog, Logger
-from ._nesting import InnerCall
 from ._penalty import Penalty
-from ._pending import PendingAcquire
 from ._process import DEFAULT_MAX_WAITING, SessionHandle
-from ._slot import SessionSlot
-from ._spelling import path, variable
-from ._started_nodes import LOCAL
-from ._tracing import begin_wait, ends_wait
+from ._sessions.interrupt import blocks_exit
+from ._sessions.slot import SessionSlot
+from ._sessions.tracing import begin_wait, ends_wait
+from ._started.nodes import LOCAL
+from ._wire.pending import PendingAcquire
 from .aio import AsyncTurnstile
 from .connection import ConnectionLike
 from .credentials import Credentials

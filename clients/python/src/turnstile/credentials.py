@@ -7,7 +7,7 @@ import ssl
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from . import _spelling
+from ._base import spelling
 from .errors import InvalidInput
 
 
@@ -37,7 +37,7 @@ class Credentials:
         and ``TURNSTILE_TLS_KEY``, which clients use by default.
         """
         names = ("TOKEN", "TLS_CA", "TLS_CERT", "TLS_KEY")
-        return cls(*(_spelling.variable(f"TURNSTILE_{name}") for name in names))
+        return cls(*(spelling.variable(f"TURNSTILE_{name}") for name in names))
 
 
 def check_credentials(credentials: Credentials | None, nodes: Sequence[str]) -> Credentials:
@@ -70,13 +70,13 @@ def tls_context(credentials: Credentials) -> ssl.SSLContext:
 
     Raises ``OSError`` if a file can't be used.
     """
-    ca = _spelling.read_pem(_spelling.path(credentials.tls_ca)) if credentials.tls_ca else None
+    ca = spelling.read_pem(spelling.path(credentials.tls_ca)) if credentials.tls_ca else None
     # An empty text would stand for the CAs of the system.
     context = ssl.create_default_context(cadata=None if ca is None else f"{ca}\n")
     context.minimum_version = ssl.TLSVersion.TLSv1_3
     if credentials.tls_cert is not None:
-        key = None if credentials.tls_key is None else _spelling.path(credentials.tls_key)
-        context.load_cert_chain(_spelling.path(credentials.tls_cert), key, _no_password)
+        key = None if credentials.tls_key is None else spelling.path(credentials.tls_key)
+        context.load_cert_chain(spelling.path(credentials.tls_cert), key, _no_password)
     return context
 
 

@@ -13,7 +13,7 @@ from typing import Any, ParamSpec, Protocol, TypeAlias, TypeVar, overload
 from . import _check
 from ._default_handle import DefaultHandle
 from ._deprecated import gives_back_on_error
-from ._job import scoped
+from ._jobs.job import scoped
 from ._schedule import once_every
 from .client import Turnstile
 from .connection import (

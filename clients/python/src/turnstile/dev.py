@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 
-from ._started_nodes import OwnNode
+from ._started.nodes import OwnNode
 from .client import Turnstile
 
 

@@ -8,15 +8,12 @@ import threading
 import time
 from contextvars import ContextVar
 from types import TracebackType
-from typing import TYPE_CHECKING, NoReturn
+from typing import NoReturn, Protocol
 
 from . import _check
-from ._hold_end import wait_written, written
-from ._lease import Lease, to_text
+from ._holds.end import wait_written, written
+from ._holds.lease import Lease, to_text
 from .errors import NotOpen
-
-if TYPE_CHECKING:
-    from .permit import BasePermit
 
 _current: ContextVar[Hold | None] = ContextVar("turnstile_hold", default=None)
 
@@ -28,6 +25,14 @@ def current_hold() -> Hold | None:
     return _current.get()
 
 
+class _Permit(Protocol):
+    """What a hold needs of the permit that has it."""
+
+    def _end_early(self) -> None: ...
+
+    def _end_handed_on(self) -> None: ...
+
+
 class Hold:
     """The places of one call. The client renews their lease until the hold ends or is lost.
 
@@ -36,7 +41,7 @@ class Hold:
     Any thread may use it. A forked child can neither renew nor end a hold of its parent.
     """
 
-    def __init__(self, lease: Lease, permit: BasePermit | None = None) -> None:
+    def __init__(self, lease: Lease, permit: _Permit | None = None) -> None:
         self._lease = lease
         self._permit = permit
 

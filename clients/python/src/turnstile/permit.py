@@ -12,11 +12,11 @@ from typing import Protocol
 from . import _check
 from ._check import NANOS
 from ._deprecated import PermitAliases, ReconciledAliases, as_uuid, overage_of
-from ._hold_end import wait_written, written
-from ._lease import CancelOnLoss, Lease
-from ._messages import Grant
-from ._nesting import OuterCall, name_of
-from ._report import Headers, Report, check_headers, check_readings, check_status, kept_headers
+from ._holds.end import wait_written, written
+from ._holds.lease import CancelOnLoss, Lease
+from ._holds.nesting import OuterCall, name_of
+from ._wire.messages import Grant
+from ._wire.report import Headers, Report, check_headers, check_readings, check_status, kept_headers
 from .connection import Connection
 from .errors import InvalidInput, NotOpen
 from .hold import CurrentHold, Hold
@@ -35,7 +35,7 @@ class TokenCount:
 
 
 @dataclass(frozen=True, slots=True, init=False)
-class Reconciled(ReconciledAliases):
+class Reconciled(ReconciledAliases[TokenCount]):
     """The result of a reconcile."""
 
     refunded: TokenCount

@@ -24,20 +24,20 @@ from threading import RLock
 
 from . import _check
 from ._check import NANOS, to_nanos
-from ._fake_budget import Budget, reading_for
-from ._fake_calendar import Calendar, find_zone
-from ._fake_connection import Charge, FakeConnection, Request, span_of
-from ._fake_holds import NEVER, PATIENCE_SECONDS, FakeHolds, FakeLease
-from ._fake_line import Waiter
-from ._fake_nesting import FakeNesting
-from ._fake_tasks import WaitingTasks, timed_out
-from ._fake_tickets import FakeTickets
-from ._lease import Lease
-from ._messages import Grant, describe_blocker
-from ._nested_lookups import FIRST_PAUSE_SECONDS
+from ._fakes.budget import Budget, reading_for
+from ._fakes.calendar import Calendar, find_zone
+from ._fakes.connection import Charge, FakeConnection, Request, span_of
+from ._fakes.holds import NEVER, PATIENCE_SECONDS, FakeHolds, FakeLease
+from ._fakes.line import Waiter
+from ._fakes.nesting import FakeNesting
+from ._fakes.tasks import WaitingTasks, timed_out
+from ._fakes.tickets import FakeTickets
+from ._holds.lease import Lease
 from ._penalty import Penalty
-from ._pending import PendingAcquire
-from ._report import Report
+from ._sessions.nested_lookups import FIRST_PAUSE_SECONDS
+from ._wire.messages import Grant, describe_blocker
+from ._wire.pending import PendingAcquire
+from ._wire.report import Report
 from .connection import Connection, ConnectionLike, RateLimit, all_limits
 from .decorator import replace_default_client
 from .errors import DeadlineExceeded, Deferred, NotNow, NotOpen, Unavailable, WrongType

@@ -13,9 +13,9 @@ from typing import Any, Literal, TypeVar, cast
 
 from . import _check, _lazy
 from ._deprecated import FormerRequestId
-from ._job import adopt, current_job, scoped
-from ._lease import Lease, from_text
-from ._pending import PendingAcquire
+from ._holds.lease import Lease, from_text
+from ._jobs.job import adopt, current_job, scoped
+from ._wire.pending import PendingAcquire
 from .connection import Connection, ConnectionLike, ScopeLike
 from .errors import NotNow, Unavailable
 from .hold import Hold

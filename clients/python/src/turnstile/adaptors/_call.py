@@ -15,10 +15,10 @@ from functools import cache, partial
 from typing import Any, TypeAlias, TypeVar
 
 from .. import _check
-from .._hold_end import wait_written, written
-from .._job import current_job, scoped
-from .._lease import CancelOnLoss, Lease
-from .._threads import is_session_thread
+from .._base.threads import is_session_thread
+from .._holds.end import wait_written, written
+from .._holds.lease import CancelOnLoss, Lease
+from .._jobs.job import current_job, scoped
 from ..connection import Connection, ConnectionLike
 from ..errors import (
     BoundReached,

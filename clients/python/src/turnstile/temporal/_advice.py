@@ -6,8 +6,8 @@ import logging
 import time
 from concurrent.futures import Future
 
-from .._causes import explain_call
-from .._wait import Wait
+from .._jobs.wait import Wait
+from .._sessions.causes import explain_call
 from ..v1 import throttle_pb2 as v1
 
 DEFAULT_NICENESS = 2

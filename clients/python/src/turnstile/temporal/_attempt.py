@@ -21,11 +21,11 @@ from temporalio.exceptions import CancelledError
 from temporalio.worker import ExecuteActivityInput
 
 from .._check import MAX_WAIT_SECONDS
-from .._deferrals import Deferral, related
-from .._job import Job, to_label
-from .._lanes import Member
-from .._room import Room, leaves_room
-from .._wait import ROUND_TRIP_SECONDS, Wait
+from .._jobs.deferrals import Deferral, related
+from .._jobs.job import Job, to_label
+from .._jobs.lanes import Member
+from .._jobs.room import Room, leaves_room
+from .._jobs.wait import ROUND_TRIP_SECONDS, Wait
 from ..errors import DeadlineExceeded, Deferred
 from ._advice import Advice
 from ._closed_workflows import ClosedWorkflows

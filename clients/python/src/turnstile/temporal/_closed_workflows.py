@@ -18,7 +18,7 @@ from temporalio.client import Client
 from temporalio.exceptions import ApplicationError, ApplicationErrorCategory
 from temporalio.service import RPCError
 
-from .._job import Job
+from .._jobs.job import Job
 
 _INTERVAL_SECONDS = 1.0
 _TIMEOUT = timedelta(seconds=10)

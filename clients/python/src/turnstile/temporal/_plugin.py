@@ -13,7 +13,7 @@ from temporalio import worker
 from temporalio.client import WorkflowHistory
 
 from .. import _check
-from .._room import Room
+from .._jobs.room import Room
 from ..errors import InvalidInput
 from ._activity import ActivityInterceptor
 from ._advice import DEFAULT_NICENESS, Advice

@@ -15,7 +15,7 @@ from temporalio import activity, worker, workflow
 from temporalio.api.common.v1 import Payload
 from temporalio.exceptions import ApplicationError
 
-from .._scoping import JobScoping
+from .._jobs.scoping import JobScoping
 from ._niceness import with_header
 
 _MEMO = "turnstileScoping"

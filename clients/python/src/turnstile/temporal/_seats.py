@@ -14,8 +14,8 @@ from dataclasses import dataclass
 from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
-from .._lanes import Lane
-from .._wait import ROUND_TRIP_SECONDS
+from .._jobs.lanes import Lane
+from .._jobs.wait import ROUND_TRIP_SECONDS
 from ._slots import ActivitySlots
 
 _EVICTION_SECONDS = 0.2
@@ -101,7 +101,7 @@ class Seats:
 
 
 class ActivitySeat:
-    """The slot and the seat of one attempt. It implements :class:`~turnstile._wait.Seat`."""
+    """The slot and the seat of one attempt. It implements :class:`~turnstile._jobs.wait.Seat`."""
 
     def __init__(self, seats: Seats, niceness: int) -> None:
         self.group, self.state = _Group(), _State()

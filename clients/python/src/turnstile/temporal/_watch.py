@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Protocol
 
-from .._lanes import Lane
+from .._jobs.lanes import Lane
 from ._seats import ActivitySeat, Seats
 
 _log = logging.getLogger("turnstile")

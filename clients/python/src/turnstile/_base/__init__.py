@@ -1,0 +1,1 @@
+"""Threads, clocks, logs and spellings, which know nothing of requests."""

@@ -1,0 +1,63 @@
+"""Tells the waiting tasks in all processes of a Celery worker that the worker shuts down."""
+
+from __future__ import annotations
+
+import math
+import mmap
+import struct
+import threading
+import time
+import weakref
+
+from celery.signals import worker_shutting_down
+
+from .._base.locks import new_lock
+from .._base.threads import start_detached
+from .._jobs.job import Job
+
+_CLOSING_SECONDS = 20.0
+"""How long a task that has begun still waits in a worker that stops. Kubernetes allows 30 s."""
+
+_CHECK_SECONDS = 0.5
+"""How often a process with such a task looks whether its worker stops."""
+
+_CLOSING_AT = struct.Struct("d")
+
+# It must exist before the pool forks. The monotonic clock is the same in all processes.
+_shared = mmap.mmap(-1, _CLOSING_AT.size)
+_staying: weakref.WeakSet[Job] = weakref.WeakSet()
+_watcher: threading.Thread | None = None
+_lock = new_lock()
+
+
+def seconds_to_stay(run: Job) -> float:
+    """How long a run may still wait here. If that changes, it is told to reconsider."""
+    global _watcher
+    (closing_at,) = _CLOSING_AT.unpack_from(_shared)
+    if closing_at:
+        return max(float(closing_at) + _CLOSING_SECONDS - time.monotonic(), 0)
+    with _lock():
+        _staying.add(run)
+        if _watcher is None or not _watcher.is_alive():
+            _watcher = threading.Thread(target=_watch, name="turnstile-celery", daemon=True)
+            start_detached(_watcher)
+    return math.inf
+
+
+def _watch() -> None:
+    while True:
+        time.sleep(_CHECK_SECONDS)
+        if _CLOSING_AT.unpack_from(_shared)[0]:
+            with _lock():
+                runs = list(_staying)
+                _staying.clear()
+            for run in runs:
+                run.reconsider()
+
+
+def _note_closing(**_: object) -> None:
+    if not _CLOSING_AT.unpack_from(_shared)[0]:
+        _CLOSING_AT.pack_into(_shared, 0, time.monotonic())
+
+
+worker_shutting_down.connect(_note_closing)

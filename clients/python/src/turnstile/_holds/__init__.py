@@ -1,0 +1,1 @@
+"""The holds of concurrency limits, and the calls that wait inside other calls."""

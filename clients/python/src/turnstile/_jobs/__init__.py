@@ -1,0 +1,1 @@
+"""What the integrations of job systems share. It knows no framework."""

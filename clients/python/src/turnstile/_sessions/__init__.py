@@ -1,0 +1,1 @@
+"""The sessions with the nodes of a cluster, each with a thread of its own."""

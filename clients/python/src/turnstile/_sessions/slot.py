@@ -1,0 +1,171 @@
+"""A slot that was granted in a session."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable
+from concurrent.futures import Future
+from functools import partial
+
+from google.protobuf.message import DecodeError
+
+from .._check import NANOS
+from .._holds.calls import Renewed
+from .._holds.keeper import NodeLease
+from .._wire.grpc import PROTOCOL_ERROR
+from .._wire.pending import HeldSlot, UnaryCall
+from .._wire.report import Report
+from ..errors import NotOpen, Refused
+from ..permit import Reconciled, TokenCount, Usage
+from ..v1 import throttle_pb2 as v1
+from .session import Session
+
+_RECONCILE_TIMEOUT_SECONDS = 10.0
+
+_FRESH_NANOS = NANOS // 10
+"""How long a postponed call may use a grant that has no delivery bound."""
+
+
+class SessionSlot:
+    """Implements :class:`~turnstile.permit.Slot` for a slot of a session."""
+
+    def __init__(
+        self,
+        session: Session,
+        held: HeldSlot,
+        waited: float,
+        keeper: Session | None = None,
+        *,
+        has_uuid_id: bool = False,
+    ) -> None:
+        """``keeper`` is the session that renews all holds of the process. Default: ``session``."""
+        self._keeper = keeper or session
+        self._lease: NodeLease | None = None
+        self._session = session
+        self._held = held
+        self.request_id = held.request_id
+        self.has_uuid_id = has_uuid_id
+        self.grant = held.grant
+        self.waited = waited
+
+    def keep_hold(self) -> NodeLease | None:
+        """Begins to renew the hold, if the grant has one."""
+        grant = self.grant
+        if grant.lease_nanos:
+            lease = Renewed(grant.lease_nanos / NANOS, grant.granted_at / NANOS)
+            self._lease = self._keeper.keep_hold(grant.permit, lease)
+        return self._lease
+
+    def start(self) -> None:
+        """Records the start of the call, and reports it if other requests wait or it lasts."""
+        held = self._held
+        if not self.grant.delivery_nanos:
+            return
+        # Requests may arrive during a long call, and must not get its slot before its guard ends.
+        if self.grant.report_start or held.report_at is not None:
+            self._session.report_start(held)
+        # Measured last: waking the session's thread can delay this thread, and the reported age
+        # must not be below the true one.
+        held.started_age = self.grant.age_nanos()
+
+    def start_call(self) -> None:
+        """Same as :meth:`start`, but the report may wait for :meth:`end_call`."""
+        self._held.is_whole_call = True
+        if self.grant.report_within_nanos:
+            self._held.report_at = time.monotonic() + self.grant.report_within_nanos / NANOS
+        self.start()
+
+    def mark_arrived(self) -> None:
+        """Ends the duration of the call, which has certainly reached its platform."""
+        held = self._held
+        if held.started_age is not None:
+            held.duration = min(self.grant.age_nanos() - held.started_age, held.duration)
+
+    def end_call(self, *, has_returned: bool) -> None:
+        """Ends the request, and reports the duration of its call."""
+        if has_returned:
+            self.mark_arrived()
+        self.done()
+
+    def done(self) -> None:
+        """Ends the request. The slot stays used."""
+        held = self._held
+        if held.started_age is None:
+            # The call has started by now at the latest. Without an age, the node assumes that it
+            # started at the delivery bound.
+            age = self.grant.age_nanos()
+            held.started_age = age if age < self.grant.delivery_nanos else None
+        self._session.done(held)
+
+    def hand_on(self) -> None:
+        """Ends the request, whose call may still start within the delivery bound."""
+        self._session.done(self._held)
+
+    def postpone(self) -> Callable[[], bool]:
+        """Ends the request, whose call has not started after all."""
+        grant, held = self.grant, self._held
+        held.is_whole_call = False
+        if grant.report_start and held.report_at is None:
+            # The node counts the slot from the start that was reported.
+            self.done()
+            return lambda: False
+        held.started_age = None
+        self.hand_on()
+        if held.report_at is not None and time.monotonic() >= held.report_at:
+            # The session's thread may have reported the start.
+            return lambda: False
+        return lambda: grant.age_nanos() < (grant.delivery_nanos or _FRESH_NANOS)
+
+    def give_back(self) -> None:
+        """Returns the slot, which was not used."""
+        self._session.give_back(self._held)
+        if self._lease is not None:
+            # This message also ends the hold, and may go through another session than the keeper.
+            self._lease.barrier = self._session.barrier
+
+    def observe(self, report: Report) -> None:
+        """Reports the response to the call."""
+        # An idle session with an owner disconnects during a long call. Any node takes the report.
+        session = self._session if self._session.node_id else self._keeper
+        session.observe(report.to_request(self.grant.permit))
+
+    def reconcile(self, usage: Usage) -> Reconciled:
+        """Reports the tokens that the call used, and waits for the result."""
+        return _to_reconciled(self._reconcile(usage).result())
+
+    async def reconcile_async(self, usage: Usage) -> Reconciled:
+        """Same as :meth:`reconcile`, for asyncio."""
+        return _to_reconciled(await asyncio.wrap_future(self._reconcile(usage)))
+
+    def _reconcile(self, usage: Usage) -> Future[bytes]:
+        message = v1.ReconcileRequest(permit=self.grant.permit)
+        for field in ("tokens", "input_tokens", "output_tokens"):
+            count = getattr(usage, field)
+            if count is not None:
+                setattr(message.usage, field, count)
+        self.done()
+        # A unary call, because it can be sent again to another node if this one fails.
+        expires_at = time.monotonic() + _RECONCILE_TIMEOUT_SECONDS
+        call = UnaryCall("Reconcile", message.SerializeToString(), expires_at)
+        if self._lease is not None:
+            call.future.add_done_callback(partial(self._end_hold_unless_answered, self._lease))
+        return self._session.call(call)
+
+    def _end_hold_unless_answered(self, lease: NodeLease, answer: Future[bytes]) -> None:
+        if answer.cancelled() or not isinstance(answer.exception(), (NotOpen, type(None))):
+            self._keeper.release_hold(lease, True)
+
+
+def _to_reconciled(response: bytes) -> Reconciled:
+    try:
+        message = v1.ReconcileResponse.FromString(response)
+    except DecodeError as error:
+        raise Refused(f"the node sent a malformed message: {error}", PROTOCOL_ERROR) from error
+    return Reconciled(
+        refunded=_to_token_count(message.refunded), overage=_to_token_count(message.overage)
+    )
+
+
+def _to_token_count(message: v1.TokenCount) -> TokenCount:
+    return TokenCount(message.tokens, message.input_tokens, message.output_tokens)

@@ -1,0 +1,1 @@
+"""The processes of nodes that this package starts."""

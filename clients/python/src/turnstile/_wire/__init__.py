@@ -1,0 +1,1 @@
+"""Messages, and the network connections that carry them to one node."""

@@ -1,0 +1,282 @@
+"""Requests that callers pass to the session, and the slots that they get."""
+
+from __future__ import annotations
+
+import time
+from concurrent.futures import Future
+from dataclasses import dataclass, field
+from typing import TypeAlias
+
+from .. import _check
+from .._base.answer import Answer, fail
+from .._check import to_nanos
+from .._ids import new_ids
+from ..connection import Connection
+from ..errors import DeadlineExceeded, InvalidInput, TurnstileError, Unavailable
+from ..v1 import throttle_pb2 as v1
+from .link import ANSWER_TIMEOUT_SECONDS
+from .messages import Grant, set_duration, to_acquire, to_duration
+
+_TIMEOUT_GRACE_SECONDS = 0.5
+"""How much later than the timeout the answer of a connected node may arrive."""
+
+_DEFER_GRACE_SECONDS = 5.0
+"""How long after ``defer_after`` a request still waits for a node, because only a node can give it
+a ticket. A node waits as long for the owner.
+"""
+
+_RELEASE_TIMEOUT_SECONDS = 10.0
+
+NO_ANSWER = "no node answered"
+
+UNFINISHED_NANOS = 60 * _check.NANOS
+"""The duration of a call that has failed or still runs, and so may still be on its way. No guard is
+longer.
+"""
+
+
+@dataclass(slots=True, eq=False)
+class HeldSlot:
+    """A granted slot, and the session that granted it."""
+
+    session_number: int
+    request_id: str
+    grant: Grant
+    started_age: int | None = None
+    """An upper bound of the grant's age when its call started, in nanoseconds. ``None`` while it is
+    unknown.
+    """
+    is_whole_call: bool = False
+    """Whether the client runs the call, and so reports its duration."""
+    is_reported: bool = False
+    """Whether ``started_age`` was sent to the node."""
+    report_at: float | None = None
+    """Until when the report of the start waits for the call to return, by ``time.monotonic``.
+    ``None`` if it does not wait.
+    """
+    duration: int = UNFINISHED_NANOS
+    """An upper bound of the time from ``started_age`` until the call returned, in nanoseconds."""
+
+
+@dataclass(slots=True, eq=False)
+class PendingAcquire:
+    """An acquire, or a try, that has no answer yet."""
+
+    connection: Connection
+    message: v1.Acquire
+    """The request without the fields that :meth:`to_request` adds."""
+    request_id: str
+    attempt: int
+    """Identifies this call each time it is sent. Another call with the same request id has another
+    attempt.
+    """
+    has_chosen_id: bool
+    """Whether the caller has chosen the request id."""
+    is_try: bool
+    delivery_nanos: int
+    """The tightest delivery bound of the limits; 0 means no bound."""
+    timeout_seconds: float | None
+    max_wait_seconds: float | None
+    defer_after_seconds: float | None = None
+    has_own_bound: bool = False
+    """Whether the caller, and not its job, has set ``max_wait`` or ``defer_after``."""
+    supersedes: bool = True
+    """Whether it may take the place of a waiting request of its session with the same id."""
+    began_at: int = field(default_factory=time.monotonic_ns)
+    """In nanoseconds of the monotonic clock."""
+    inherited_nanos: int = 0
+    """How long the request whose place it took had waited."""
+    asked_at: int = 0
+    """When the node's time to answer began, in nanoseconds of the monotonic clock. It is later than
+    ``began_at`` if this process has delayed the request.
+    """
+    is_inner: bool = False
+    """Whether the call is made inside another call that has a hold."""
+    times_sent: int = 0
+    """How often it was sent with its current request id."""
+    blocks_exit: bool = False
+    """Whether Python joins the waiting thread before the program ends."""
+    failures_before: int = 0
+    """The protocol's count of failures when this request was added."""
+    answer: Answer[HeldSlot] = field(default_factory=Answer)
+
+    @classmethod
+    def of(
+        cls,
+        connection: Connection,
+        *,
+        is_try: bool = False,
+        timeout: float | None = None,
+        max_wait: float | None = None,
+        niceness: int | None = None,
+        cost: int = 1,
+        tokens: int | None = None,
+        input_tokens: int | None = None,
+        output_tokens: int | None = None,
+        request_id: object = None,
+        defer_after: float | None = None,
+        ticket: str | None = None,
+        has_own_bound: bool = False,
+    ) -> PendingAcquire:
+        """Checks the arguments of a caller.
+
+        Raises :class:`~turnstile.InvalidInput` that names the argument.
+        """
+        message, delivery_nanos = to_acquire(connection)
+        if type(cost) is not int or cost != 1:
+            message.cost = _check.integer("cost", cost, 1)
+        if niceness is not None:
+            message.niceness = _check.integer("niceness", niceness, 0)
+        if tokens is not None:
+            message.tokens = _check.integer("tokens", tokens, 0)
+        if input_tokens is not None:
+            message.input_tokens = _check.integer("input_tokens", input_tokens, 0)
+        if output_tokens is not None:
+            message.output_tokens = _check.integer("output_tokens", output_tokens, 0)
+        if ticket is not None:
+            message.ticket = _check.ticket("ticket", ticket)
+        if defer_after is not None:
+            defer_after = _check.seconds("defer_after", defer_after, 0, _check.MAX_WAIT_SECONDS)
+            if max_wait is not None:
+                raise InvalidInput("defer_after", "is set together with max_wait: set one of them")
+        used_id, attempt = new_ids()
+        if request_id is not None:
+            used_id = _check.request_id("request_id", request_id)
+        return cls(
+            connection=connection,
+            message=message,
+            request_id=used_id,
+            attempt=attempt,
+            has_chosen_id=request_id is not None,
+            is_try=is_try,
+            delivery_nanos=delivery_nanos,
+            timeout_seconds=_check.optional_seconds(
+                "timeout", timeout, _check.SHORTEST_SECONDS, _check.MAX_WAIT_SECONDS
+            ),
+            max_wait_seconds=_check.optional_seconds(
+                "max_wait", max_wait, 0, _check.MAX_WAIT_SECONDS
+            ),
+            defer_after_seconds=defer_after,
+            has_own_bound=has_own_bound,
+        )
+
+    @property
+    def queued_at(self) -> int:
+        """The time by which it has its place, in nanoseconds of the monotonic clock."""
+        return self.began_at - self.inherited_nanos
+
+    @property
+    def arguments(self) -> tuple[object, ...]:
+        """What a retry with the same request id must repeat."""
+        it = self.message
+        tokens = it.tokens, it.input_tokens, it.output_tokens
+        scoping = list(it.scopes), it.fairness_key, it.fairness_weight
+        return it.key, list(it.limits), it.niceness, it.cost, tokens, scoping
+
+    @property
+    def is_scoped(self) -> bool:
+        """Whether it has scopes or a fairness key, which former releases ignore."""
+        return bool(self.connection.scopes or self.connection.fairness_key)
+
+    def fail(self, error: BaseException) -> None:
+        """Gives the caller an error, unless it has an answer or has cancelled."""
+        self.answer.fail(error)
+
+    def waited_nanos(self) -> int:
+        """The time since the request began, at all nodes together."""
+        return time.monotonic_ns() - self.began_at
+
+    def expires_at(self, is_connected: bool, *, is_parked: bool = False) -> float | None:
+        """When the client ends the request itself, by ``time.monotonic``; ``None`` means never.
+
+        A connected node ends a request in time, and has a grace period for its answer. A parked
+        request waits beyond ``defer_after``, because only a node can give it a ticket.
+        """
+        is_connected = is_connected and not is_parked
+        began = self.began_at / _check.NANOS
+        for_answer = max(self.asked_at / _check.NANOS - began, 0) + ANSWER_TIMEOUT_SECONDS
+        if self.is_try:
+            return began + for_answer
+        waits = (
+            []
+            if self.timeout_seconds is None
+            else [self.timeout_seconds + (_TIMEOUT_GRACE_SECONDS if is_connected else 0)]
+        )
+        grace = ANSWER_TIMEOUT_SECONDS if is_connected else 0
+        if self.max_wait_seconds is not None:
+            # Only a node knows how long the wait would be, so a node gets the time to answer.
+            waits.append(max(self.max_wait_seconds + grace, for_answer))
+        if self.defer_after_seconds is not None and not is_parked:
+            waits.append(max(self.defer_after_seconds + _DEFER_GRACE_SECONDS + grace, for_answer))
+        return began + min(waits) if waits else None
+
+    def expired_error(self, reason: str) -> TurnstileError:
+        """The error of a request that expired without an answer.
+
+        ``reason`` tells why no node is connected. It is empty if one is.
+        """
+        waited = self.waited_nanos() / _check.NANOS
+        unavailable = Unavailable(
+            f"{NO_ANSWER}: {reason}" if reason else f"{NO_ANSWER} within {waited:.0f} s"
+        )
+        if self.is_try or self.timeout_seconds is None or waited < self.timeout_seconds:
+            return unavailable
+        error = DeadlineExceeded(
+            f"no slot within the timeout of {self.timeout_seconds:g} s"
+            + (f"; {unavailable}" if reason else "")
+        )
+        error.__cause__ = unavailable if reason else None
+        return error
+
+    def to_request(self, with_age: bool, now: int) -> v1.SessionRequest:
+        """The message to send at ``now``, in nanoseconds of the monotonic clock.
+
+        ``with_age`` adds the time that the request has waited. Requests that are sent together must
+        use the same ``now``, so that their ages keep their order.
+        """
+        request = v1.SessionRequest()
+        message = request.try_acquire if self.is_try else request.acquire
+        message.CopyFrom(self.message)
+        message.request_id = self.request_id
+        message.attempt = self.attempt
+        waited = now - self.began_at
+        if with_age and now > self.queued_at and not self.is_try:
+            message.waited.CopyFrom(to_duration(now - self.queued_at))
+        if self.timeout_seconds is not None:
+            set_duration(message.timeout, max(to_nanos(self.timeout_seconds) - waited, 1))
+        spent = waited if with_age else 0
+        if self.max_wait_seconds is not None:
+            set_duration(message.max_wait, max(to_nanos(self.max_wait_seconds) - spent, 0))
+        if self.defer_after_seconds is not None:
+            set_duration(message.defer_after, max(to_nanos(self.defer_after_seconds) - spent, 0))
+        return request
+
+
+@dataclass(slots=True, eq=False)
+class UnaryCall:
+    """A unary call without an answer. Any node can answer it, and it may be sent again."""
+
+    method: str
+    request: bytes
+    expires_at: float
+    """When the client ends the call, by ``time.monotonic``."""
+    future: Future[bytes] = field(default_factory=Future)
+    is_optional: bool = False
+    """Whether it is sent only once, and its failure has no effect on the session."""
+
+    def fail(self, error: BaseException) -> None:
+        """Gives the caller an error, unless it has an answer or has cancelled."""
+        fail(self.future, error)
+
+    @classmethod
+    def give_back(cls, slot: HeldSlot) -> UnaryCall:
+        """A call that returns a slot by its permit."""
+        # Nodes of former releases do not know the name `GiveBack`.
+        request = v1.ReleaseRequest(permit=slot.grant.permit)
+        return cls(
+            "Release", request.SerializeToString(), time.monotonic() + _RELEASE_TIMEOUT_SECONDS
+        )
+
+
+PendingRequest: TypeAlias = PendingAcquire | UnaryCall
+"""A request without an answer."""
