@@ -242,7 +242,8 @@ impl AdminResponder {
     /// The state of a connection. One that is not in memory may still be in the ledger, for example
     /// paused.
     async fn inspect(&self, key: ConnectionKey) -> Option<ConnectionReport> {
-        let loaded = self.loaded_report(&key).await?;
+        // The connection may have just moved to another node. The ledger still knows it.
+        let loaded = self.loaded_report(&key).await.flatten();
         let now = self.ledger.newest_stamp().0;
         loaded.or_else(|| {
             let limiter = self.resting_limiter(&key, now)?;
