@@ -7,8 +7,8 @@
 //! ```
 //!
 //! Promises: programs with the same home directory get the same node, also if they ask at the same
-//! time. If a node in memory replaces one that ended while it was used, each connection is first
-//! held back for one window.
+//! time. If a node in memory replaces one that was killed while it was used, each connection is
+//! first held back for one window.
 
 mod directories;
 mod record;
@@ -23,11 +23,14 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use rustix::process::{Pid, Signal, kill_process};
+
 use self::directories::Directories;
 pub(super) use self::record::HeldRecord;
 use self::sockets::Sockets;
 use super::node::Ready;
 use crate::api::hex_digest;
+use crate::clock::{self, Clock};
 use crate::settings::PREFIX;
 use crate::spelling::duration as span;
 
@@ -51,6 +54,9 @@ pub(crate) struct LocalArgs {
     /// [default: 10m]
     #[arg(long, value_name = "SPAN", value_parser = span)]
     idle_timeout: Option<Duration>,
+    /// Replace the node by an empty one, which has no charges, limits or pauses, and does not wait
+    #[arg(long, conflicts_with = "data")]
+    reset: bool,
 }
 
 /// The reason why there is no node for the programs of this user.
@@ -79,6 +85,8 @@ pub(crate) enum LocalError {
         #[source]
         source: io::Error,
     },
+    #[error("cannot stop the node; end the process {pid}, and try again")]
+    Stop { pid: u32 },
     #[error("the node did not start: {reason}")]
     Ended { reason: String },
 }
@@ -99,7 +107,7 @@ pub(crate) fn find_or_start(args: &LocalArgs) -> Result<Ready, LocalError> {
     let directories = Directories::open()?;
     let sockets = Sockets::of(&name, &directories);
     let record = directories.home.as_ref().map(|home| home.join(format!("{name}.json")));
-    if let Some(ready) = find(record.as_deref(), &sockets)? {
+    if let Some(ready) = find(record.as_deref(), &sockets)?.filter(|_| !args.reset) {
         return Ok(ready);
     }
     // Former releases take only the second lock.
@@ -107,8 +115,10 @@ pub(crate) fn find_or_start(args: &LocalArgs) -> Result<Ready, LocalError> {
     let _guards: Vec<File> =
         locked().map(|path| directories::lock(path)).collect::<Result<_, _>>()?;
     // Another program may have started it since.
-    if let Some(ready) = find(record.as_deref(), &sockets)? {
-        return Ok(ready);
+    match find(record.as_deref(), &sockets)? {
+        Some(ready) if args.reset => stop(&ready, record.as_deref(), &sockets)?,
+        Some(ready) => return Ok(ready),
+        None => {}
     }
     let idle_timeout = args.idle_timeout.unwrap_or(DEFAULT_IDLE_TIMEOUT);
     let mut flags: Vec<OsString> =
@@ -118,12 +128,17 @@ pub(crate) fn find_or_start(args: &LocalArgs) -> Result<Ready, LocalError> {
     for (flag, path) in shared {
         flags.extend(path.into_iter().flat_map(|path| [flag.into(), path.into()]));
     }
-    match data {
-        Some(path) => flags.extend(["--data".into(), path.into()]),
-        None if sockets.is_abandoned() || record.as_deref().is_some_and(record::is_abandoned) => {
-            flags.extend(["--memory".into(), "--cold-start-hold=60s".into()])
+    if let Some(path) = data {
+        flags.extend(["--data".into(), path.into()]);
+    } else {
+        flags.push("--memory".into());
+        if let Some(record) = &record {
+            flags.extend(["--checkpoint".into(), record::checkpoint(record, args.reset)?.into()]);
         }
-        None => flags.push("--memory".into()),
+        // A final checkpoint spares the node this wait.
+        let was_used =
+            sockets.is_abandoned() || record.as_deref().is_some_and(record::is_abandoned);
+        flags.extend((was_used && !args.reset).then(|| "--cold-start-hold=60s".into()));
     }
     // The runtime directory if there is one.
     let log = locked().next_back().map(|directory| directory.join(format!("{name}.log")));
@@ -140,6 +155,21 @@ fn find(record: Option<&Path>, sockets: &Sockets) -> Result<Option<Ready>, Local
         None => sockets.find()?,
     };
     Ok(found.inspect(|_| sockets.link_for_former_releases()))
+}
+
+/// Ends a node in order, and waits until another one can start.
+fn stop(node: &Ready, record: Option<&Path>, sockets: &Sockets) -> Result<(), LocalError> {
+    let pid = i32::try_from(node.pid).ok().and_then(Pid::from_raw);
+    let is_told = pid.is_some_and(|pid| kill_process(pid, Signal::TERM).is_ok());
+    let clock = Clock::start();
+    let gives_up_at = clock.now() + record::END_TIMEOUT;
+    while is_told && clock.now() < gives_up_at {
+        if matches!(find(record, sockets), Ok(None)) {
+            return Ok(());
+        }
+        clock::block(record::END_PAUSE);
+    }
+    Err(LocalError::Stop { pid: node.pid })
 }
 
 fn create_data_directory(path: &Path) -> Result<PathBuf, LocalError> {

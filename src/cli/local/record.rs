@@ -14,7 +14,7 @@ use std::fs::{self, File, TryLockError};
 use std::io::{self, Read as _, Write as _};
 use std::mem::ManuallyDrop;
 use std::net::{SocketAddr, TcpStream};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::{ANSWER_TIMEOUT, LocalError};
@@ -22,10 +22,10 @@ use crate::cli::node::Ready;
 use crate::clock::{self, Clock};
 
 /// How long a node may take to end. Its open calls have 5 s.
-const END_TIMEOUT: Duration = Duration::from_secs(15);
+pub(super) const END_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The pause between two checks whether a node has ended.
-const END_PAUSE: Duration = Duration::from_millis(10);
+pub(super) const END_PAUSE: Duration = Duration::from_millis(10);
 
 /// The record of the node in this process.
 #[derive(Debug)]
@@ -86,6 +86,23 @@ pub(super) fn find(path: &Path) -> Result<Option<Ready>, LocalError> {
 /// Whether the last node of this record has ended while it was used. Only valid if none runs.
 pub(super) fn is_abandoned(path: &Path) -> bool {
     fs::metadata(path).is_ok_and(|record| record.len() > 0)
+}
+
+/// The path of the next node's checkpoint. Only valid if no node runs.
+///
+/// The file stays only if the last node has saved it, and has ended while it was used. A node of a
+/// previous release saves none, so an earlier checkpoint would lack that node's charges.
+///
+/// # Errors
+/// If an outdated checkpoint cannot be removed.
+pub(super) fn checkpoint(record: &Path, starts_empty: bool) -> Result<PathBuf, LocalError> {
+    let path = record.with_extension("checkpoint");
+    let modified = |path: &Path| fs::metadata(path).and_then(|file| file.modified()).ok();
+    let is_current = is_abandoned(record) && modified(&path) >= modified(record);
+    if path.exists() && (starts_empty || !is_current) {
+        fs::remove_file(&path).map_err(|source| LocalError::File { path: path.clone(), source })?;
+    }
+    Ok(path)
 }
 
 fn read_if_held(path: &Path) -> io::Result<Option<String>> {

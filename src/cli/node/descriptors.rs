@@ -1,4 +1,4 @@
-//! The number of files and connections that the process may open.
+//! The open files of the process: those that it inherits, and how many it may open.
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
@@ -17,5 +17,18 @@ pub(super) fn raise_limit() {
         && let Err(error) = set(maximum).or_else(set_less)
     {
         tracing::warn!(%error, ?current, ?maximum, "cannot raise the limit of open files");
+    }
+}
+
+/// Closes all files but the standard streams. Call it before anything opens a file.
+///
+/// A node that outlives its parent would otherwise keep the parent's locks and pipes.
+pub(super) fn close_inherited() {
+    let listed = std::fs::read_dir("/proc/self/fd").or_else(|_| std::fs::read_dir("/dev/fd"));
+    let files = listed.into_iter().flatten().flatten();
+    let numbers: Vec<i32> = files.filter_map(|it| it.file_name().to_str()?.parse().ok()).collect();
+    for number in numbers.into_iter().filter(|number| *number > 2) {
+        // It fails for the file of the list itself, which is closed by now.
+        nix::unistd::close(number).ok();
     }
 }

@@ -13,6 +13,7 @@
 mod descriptors;
 pub(super) mod logs;
 mod metrics;
+mod restart;
 mod shared_socket;
 mod traces;
 
@@ -138,6 +139,9 @@ pub(crate) struct Ready {
 /// See [`NodeError`].
 pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
     let NodeArgs { settings: flags, until_input_ends, announce_early, shared_socket } = args;
+    if shared_socket.is_shared() {
+        descriptors::close_inherited();
+    }
     let mut settings =
         Settings::load(flags.0).map_err(|problems| NodeError::Settings { problems })?;
     if shared_socket.is_shared() {
@@ -186,7 +190,11 @@ async fn start_and_serve(
     let signals =
         if until_input_ends { signals.and_then(shutdown::Signals::with_stdin) } else { signals };
     let mut signals = signals.map_err(|source| NodeError::Signals { source })?;
-    let started = Server::start_unless(settings, signals.shutdown_requested()).await?;
+    let started = if until_input_ends {
+        restart::start_after_previous(settings, &mut signals).await?
+    } else {
+        Server::start_unless(settings, signals.shutdown_requested()).await?
+    };
     let Some(server) = started else { return Ok(()) };
     let announced = shared_socket.map_or(Ok(None), |shared| announce(&server, shared));
     // The socket stays until the node has ended, so that no program starts a second one before.

@@ -229,11 +229,7 @@ async fn delete(args: DeleteArgs) -> Result<(), CommandError> {
     admin::write(&if args.json {
         admin::json_line(&named(pattern.borrow(), json!({ "deleted": true })))?
     } else {
-        format!(
-            "the limits of {} were deleted; they still count for one window, together with the \
-             limits that apply now\n",
-            name(&pattern)
-        )
+        format!("the limits of {} were deleted\n", name(&pattern))
     })
 }
 

@@ -40,8 +40,8 @@ impl fmt::Display for Blocker {
             Self::Limit { limit, origin: LimitOrigin::OtherCaller } => {
                 write!(
                     f,
-                    "the limit of {limit}, which another caller of the connection states, has no \
-                     room"
+                    "the limit of {limit}, which another caller of the connection states or an \
+                     earlier run has stated, has no room"
                 )
             }
             Self::Limit { limit, origin: LimitOrigin::Operator } => {

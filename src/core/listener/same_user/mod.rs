@@ -1,11 +1,14 @@
 //! Whether a connection on loopback comes from a process of this process's user.
 //!
-//! TCP has no credentials, but the system lists sockets with their users: in `/proc` on Linux, and
-//! elsewhere through `lsof`. So clients need no token, and those of former releases keep working.
+//! TCP has no credentials, but the system knows the users of sockets. Linux tells by netlink, or
+//! else lists them in `/proc`, and other systems have `lsof`. So clients need no token, and those
+//! of former releases keep working.
 //!
 //! Promises: a connection that is not listed counts as that of another user.
 
 mod lsof;
+#[cfg(target_os = "linux")]
+mod netlink;
 
 use std::collections::HashMap;
 use std::fs::File;
@@ -57,6 +60,11 @@ impl Sockets {
     /// Whether the socket at `from` that is connected to `to` belongs to this user, or to root, who
     /// could read this user's files anyway.
     pub(super) async fn is_same_user(&self, from: SocketAddr, to: SocketAddr) -> bool {
+        let is_allowed = |user| user == geteuid().as_raw() || user == 0;
+        #[cfg(target_os = "linux")]
+        if let Some(user) = netlink::user_of(from, to) {
+            return is_allowed(user);
+        }
         // An earlier reading may show another socket that had the same addresses.
         let mut too_old = self.begun.load(Ordering::SeqCst);
         for _ in 0..ATTEMPTS {
@@ -66,7 +74,7 @@ impl Sockets {
                 outdated => outdated.insert(self.read().await),
             };
             if let Some(&user) = reading.users.get(&(from, to)) {
-                return user == geteuid().as_raw() || user == 0;
+                return is_allowed(user);
             }
             too_old = reading.number;
         }
@@ -129,6 +137,17 @@ mod tests {
         assert_eq!(socket_in(&line("0100007F", 7)), open);
         assert_eq!(socket_in(&line("0000000000000000FFFF00000100007F", 7)), open);
         assert_eq!(socket_in(&line("0100007F", 0)), None);
+    }
+
+    #[cfg(target_os = "linux")]
+    #[tokio::test]
+    async fn an_open_connection_needs_no_reading_and_a_listener_is_no_connection() {
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let to = listener.local_addr().unwrap();
+        let (client, sockets) = (std::net::TcpStream::connect(to).unwrap(), Sockets::new());
+        assert!(sockets.is_same_user(client.local_addr().unwrap(), to).await);
+        assert_eq!(sockets.begun.load(Ordering::SeqCst), 0);
+        assert!(!sockets.is_same_user(to, to).await);
     }
 
     /// With a reading for each connection, fifty starting programs could keep 512 threads busy.
