@@ -12,10 +12,9 @@ import multiprocessing
 import os
 import signal
 import sys
-import threading
 import time
 from collections.abc import Callable
-from signal import SIG_DFL, SIG_IGN, SIGTERM
+from signal import SIG_IGN, SIGTERM
 
 from turnstile import Connection, RateLimit, Turnstile
 
@@ -61,29 +60,9 @@ def no_handler() -> None:
     die()
 
 
-def busy_thread() -> None:
-    start()
-    assert client._handle._own_node is not None
-    node = client._handle._own_node.pid
-
-    def outlive_the_node() -> None:
-        try:
-            os.waitid(os.P_PID, node, os.WEXITED | os.WNOWAIT)
-        finally:
-            say("finally")
-
-    threading.Thread(target=outlive_the_node).start()
-    die()
-
-
-def no_interpreter() -> None:
-    sys.executable = ""
-    no_handler()
-
-
-def started_in_thread() -> None:
-    asyncio.run(asyncio.to_thread(start))
-    die()
+def exiting_handler() -> None:
+    signal.signal(SIGTERM, lambda *_: sys.exit(143))
+    raised_again()
 
 
 def handler_before() -> None:
@@ -183,7 +162,7 @@ def closed() -> None:
     ]
     for close in closers:
         start()
-        assert signal.getsignal(SIGTERM) is SIG_DFL
+        assert state() == before
         close()
         assert state() == before
 

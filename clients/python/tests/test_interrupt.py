@@ -10,9 +10,12 @@ from functools import partial
 from pathlib import Path
 from subprocess import PIPE
 
-from harness import IS_LONG, MEASUREMENTS, NodeProcess, environment, labels, wait_until
+import pytest
+from harness import IS_LONG, MEASUREMENTS, PATIENCE, NodeProcess, environment, labels, wait_until
 
+from turnstile import Connection, RateLimit
 from turnstile._sessions.interrupt import InterruptWatch
+from turnstile._wire.pending import PendingAcquire
 
 from .patience import without_slowness
 
@@ -136,18 +139,47 @@ def test_one_interrupt_ends_programs_whose_thread_pools_wait(
     ] == [("", "KeyboardInterrupt")] * len(programs)
 
 
-def test_an_interrupt_that_the_program_handles_ends_no_request() -> None:
-    watch = InterruptWatch()
-    try:
-        raise KeyboardInterrupt
-    except KeyboardInterrupt:
-        assert [watch.is_interrupted(now) for now in (100, 100.1)] == [False, False]
-        assert not watch.is_still_interrupted()
-    assert not watch.is_interrupted(100.5)
-    try:
-        raise KeyboardInterrupt
-    except KeyboardInterrupt:
-        assert [watch.is_interrupted(now) for now in (101, 101.3)] == [False, True]
-        assert watch.is_still_interrupted()
-    assert not watch.is_still_interrupted()
-    assert not watch.is_interrupted(101.4)
+SAVES = """
+import time
+client, old = Turnstile([address]), ThreadPoolExecutor(4)
+store = Connection("store", name, rate_limit=RateLimit({per_second}, 1))
+old.submit(client.throttle, store, lambda: None).result()
+waiting = [old.submit(client.throttle, slack, lambda: None) for _ in range(6)]
+try:
+    sys.stdin.readline()
+except KeyboardInterrupt:
+    with {pool} as pool:
+        saves = [pool.submit(client.throttle, store, lambda: time.sleep(0.1)) for _ in numbers]
+    say([sum(it.exception() is None for it in calls) for calls in (waiting, saves)])
+"""
+
+
+@pytest.mark.parametrize("per_second", [1000, 12])
+@pytest.mark.parametrize("pool", ["old", "ThreadPoolExecutor(4)"])
+def test_work_after_a_caught_interrupt_is_done(shared_node, name, pool, per_second):
+    main = SAVES.format(pool=pool, per_second=per_second)
+    command = [sys.executable, "-c", PROGRAM + main, shared_node.address, name, "20"]
+    with subprocess.Popen(command, stdin=PIPE, stdout=PIPE, text=True) as program:
+        try:
+            wait_until(partial(is_waiting, program, shared_node, f"test/{name}"))
+            program.send_signal(signal.SIGINT)
+            assert program.wait(PATIENCE) == 0
+            assert program.stdout.read() == "[2, 20]\n"
+        finally:
+            program.kill()
+
+
+def test_an_interrupt_that_the_program_handles_quickly_ends_no_request():
+    cancelled = []
+    watch = InterruptWatch(lambda _: None, cancelled.append)
+    call = PendingAcquire.of(Connection("test", "quick", rate_limit=RateLimit(1, 1)))
+    watch.acquire(call)
+    due = watch.poll(time.monotonic())
+    for checks, expected in ((1, []), (2, [call])):
+        try:
+            raise KeyboardInterrupt
+        except KeyboardInterrupt:
+            for _ in range(checks):
+                due = watch.poll(due)
+        due = watch.poll(due)
+        assert cancelled == expected

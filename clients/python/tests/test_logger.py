@@ -69,9 +69,8 @@ def test_many_long_waits_are_one_warning(
 
     asyncio.run(main())
     (message,) = log
-    assert re.fullmatch(
-        rf"warning: a call has waited \d+ s for 'test/a b'; waiting: {count}", message
-    )
+    waited = rf"warning: a call has waited \d+ s for 'test/a b'; waiting: {count}"
+    assert re.fullmatch(f"{waited}; the limit .* has no room", message)
 
 
 @pytest.mark.parametrize("kind", [Turnstile, AllocationClient])

@@ -19,6 +19,8 @@ import redis
 from celery import Celery
 from harness import BINARY, NodeProcess, environment, free_ports, metric, wait_until
 
+from turnstile._embedded_node import NO_PEERS
+
 from .celery_support import Jobs, _process, running_redis
 from .patience import without_slowness
 from .test_allocation import set_rate
@@ -55,7 +57,8 @@ def run(program: str, folder: Path, variables: dict[str, str], *arguments: str) 
         timeout=90,
         check=False,
     )
-    assert (done.returncode, without_slowness(done.stderr)) == (0, "")
+    errors = without_slowness(done.stderr).replace(f"{NO_PEERS}\n", "")
+    assert (done.returncode, errors) == (0, "")
     return done.stdout
 
 

@@ -1,4 +1,4 @@
-"""A worker ends after its embedded node, and otherwise as it would without one."""
+"""A worker ends as it would without its embedded node, and waits for the node if it exits."""
 
 from __future__ import annotations
 
@@ -27,13 +27,17 @@ def is_told_to_stop(frozen: int) -> bool:
     return bool(int(mask, 16) >> (signal.SIGTERM - 1) & 1)
 
 
+def has_ended(node: int) -> bool:
+    with suppress(OSError):
+        return "State:\tZ" in Path(f"/proc/{node}/status").read_text()
+    return True
+
+
 @pytest.mark.parametrize(
     ("case", "status", "output"),
     [
         ("no_handler", KILLED, []),
-        ("busy_thread", KILLED, []),
-        ("no_interpreter", KILLED, []),
-        ("started_in_thread", KILLED, []),
+        ("exiting_handler", 143, ["called", "atexit"]),
         ("handler_before", 3, ["called", "atexit"]),
         ("chaining_handler", 0, ["called", "atexit"]),
         ("ignored", 0, ["called", "atexit"]),
@@ -44,9 +48,7 @@ def is_told_to_stop(frozen: int) -> bool:
         ("forks", KILLED, ["child has default: True", "atexit", "called"]),
     ],
 )
-def test_a_worker_outlasts_its_node_despite_a_second_sigterm(
-    case: str, status: int, output: list[str]
-) -> None:
+def test_a_worker_and_its_node_end(case: str, status: int, output: list[str]) -> None:
     with subprocess.Popen([*WORKER, case], **OPTIONS) as worker:
         assert worker.stdout is not None
         lines, node = [], None
@@ -56,10 +58,13 @@ def test_a_worker_outlasts_its_node_despite_a_second_sigterm(
                 lines.append(line.strip())
             node = int(line.split()[1])
             wait_until(lambda: worker.poll() is not None or is_told_to_stop(node))
+            assert worker.poll() == (KILLED if status == KILLED else None)
             worker.terminate()
             os.kill(node, signal.SIGCONT)
             assert worker.wait(PATIENCE) == status
-            assert not Path(f"/proc/{node}").exists(), "the node has outlived the worker"
+            if status == KILLED:
+                wait_until(lambda: has_ended(node))
+            assert has_ended(node), "the node has outlived the worker"
             node = None
             assert lines + worker.stdout.read().splitlines() == output
         finally:
@@ -78,5 +83,5 @@ def test_a_worker_with_process_id_1_still_ignores_sigterm() -> None:
     assert ended.stdout.split() == ["called", "atexit"]
 
 
-def test_nothing_stays_installed_after_close() -> None:
+def test_signals_stay_as_they_are() -> None:
     subprocess.run([*WORKER, "closed"], timeout=PATIENCE, check=True, **OPTIONS)

@@ -53,6 +53,7 @@ from .hold import Hold, current_hold
 from .permit import AsyncPermit, Permit, Reconciled, TokenCount
 from .reading import Reading
 from .throttling import AsyncThrottling, BlockingThrottling, OnUnreachable
+from .wrapping import wrap
 
 # A type checker would accept any misspelt name.
 if not _typing.TYPE_CHECKING:
@@ -108,4 +109,5 @@ __all__ = [
     "default_client",
     "dismiss_deferral",
     "throttle",
+    "wrap",
 ]

@@ -9,21 +9,19 @@ import socket
 from collections.abc import Mapping
 from typing import IO
 
-from ._base.locks import after_fork
 from ._base.log import ClientLog
 from ._base.spelling import variable
 from ._sessions.readiness import CHECK_SECONDS, why_not_ready
-from ._started.default_sigterm import replace_default
-from ._started.late_death import die_after
 from ._started.nodes import OwnNode, settings_as_flags
 from .credentials import Credentials
 from .errors import Unavailable
 
-_PORT_ATTEMPTS = 3
+NO_PEERS = (
+    "the embedded node has no peers, so each worker that starts one has limits of its own; to "
+    "share the limits, set peers, or use Turnstile.local() on one machine"
+)
 
-_running: set[EmbeddedNode] = set()
-"""The nodes that SIGTERM must wait for. In a container, they would be killed with this process."""
-after_fork(_running.clear)
+_PORT_ATTEMPTS = 3
 
 
 class EmbeddedNode(OwnNode):
@@ -62,19 +60,7 @@ class EmbeddedNode(OwnNode):
                 if not (is_taken and attempts_left):
                     raise
             else:
-                _running.add(self)
-                replace_default(_die_after_nodes)
                 return
-
-    def stop(self) -> None:
-        """Ends the node. After the last one, SIGTERM has its default action again."""
-        super().stop()
-        _running.discard(self)
-        if not _running:
-            replace_default(None)
-        # Another thread may have just started a node.
-        if _running:
-            replace_default(_die_after_nodes)
 
     def _read_ready_line(self, output: IO[str]) -> str:
         with selectors.DefaultSelector() as selector:
@@ -88,10 +74,6 @@ class EmbeddedNode(OwnNode):
                 if reason is not None:
                     self._log.warn("not ready", f"waiting for the embedded node to start: {reason}")
         return output.readline()
-
-
-def _die_after_nodes() -> None:
-    die_after([node.pid for node in list(_running)])
 
 
 def _free_port(host: str, preferred: int) -> int:

@@ -44,7 +44,7 @@ def start(result: Any, permit: BasePermit, throttle: Throttle) -> Any:
     if _is_new_generator(result):
         return _start_generator(result, permit)
     if _is_new_async_generator(result):
-        first = partial(_in_a_slot(permit, throttle), partial(_first_item, result))
+        first = partial(_in_a_slot(permit, throttle), partial(first_item, result))
         return _named(_forwarded(result, first, has_started=False), result)
     if inspect.iscoroutine(result) and inspect.getcoroutinestate(result) == inspect.CORO_CREATED:
         return _named(_postponed(_Unstarted(result), _in_a_slot(permit, throttle)), result)
@@ -58,7 +58,7 @@ async def start_async(result: Any, permit: BasePermit) -> Any:
     if not _is_new_async_generator(result):
         return result
     try:
-        first = _Step(await _first_item(result))
+        first = _Step(await first_item(result))
     except Exception as error:
         first = _Step(error=error)
         if not isinstance(error, StopAsyncIteration):
@@ -157,7 +157,7 @@ async def _forwarded(
         await generator.aclose()
 
 
-def _first_item(generator: AsyncGenerator[T, Any]) -> Awaitable[T]:
+def first_item(generator: AsyncGenerator[T, Any]) -> Awaitable[T]:
     """Starts a generator that its wrapper will close. If the event loop knew it, the loop would
     close both concurrently when it ends, and report that one is already running.
     """

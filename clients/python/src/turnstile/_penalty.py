@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import time
 from dataclasses import dataclass
 from urllib.parse import quote
 
 from . import _check
+from ._base import time
 from ._jobs.job import scoped
 from ._wire.faults import NodeFaults
 from ._wire.grpc import NodeFailed

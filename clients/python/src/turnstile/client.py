@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import threading
 from collections.abc import Sequence
 from dataclasses import asdict
 from types import TracebackType
@@ -14,13 +13,13 @@ from ._base.log import ClientLog, Logger
 from ._base.spelling import path, variable
 from ._check import NANOS
 from ._default_handle import add_embedded
-from ._embedded_node import EmbeddedNode
+from ._embedded_node import NO_PEERS, EmbeddedNode
 from ._holds.lease import Lease
 from ._holds.nesting import InnerCall
 from ._ids import IdOptions
 from ._penalty import Penalty
 from ._process import DEFAULT_MAX_WAITING, SessionHandle
-from ._sessions.interrupt import blocks_exit
+from ._sessions.interrupt import joined_thread
 from ._sessions.slot import SessionSlot
 from ._sessions.tracing import begin_wait, ends_wait
 from ._started.nodes import LOCAL
@@ -116,8 +115,9 @@ class Turnstile(BlockingThrottling):
         ``"kubernetes:turnstile-peers"``. ``settings`` are those of ``turnstile node``, such as
         ``expect=3``. Others come from the environment, such as ``TURNSTILE_TLS_CERT``. The log is
         in memory, unless ``data`` is set, and the port for peers is 7978. When the client is closed
-        or the process ends, the node hands over its connections. The process waits for that, also
-        if SIGTERM ends it.
+        or the process ends, the node hands over its connections. The process waits for that, unless
+        a signal kills it. So the main process of a container needs a handler of SIGTERM that exits.
+        Without peers, the logger gets a warning that other workers do not share the limits.
 
         Until then, :func:`~turnstile.throttle` and :func:`~turnstile.default_client` use this node,
         also in forked processes, unless ``TURNSTILE_NODES`` is set.
@@ -143,12 +143,15 @@ class Turnstile(BlockingThrottling):
             settings["listen"] = "127.0.0.1:0"
         if is_set("peers") and not is_set("peer_listen"):
             settings["peer_listen"] = "0.0.0.0:7978"
-        node = EmbeddedNode(settings, ClientLog(logger), waits=wait)
+        log = ClientLog(logger)
+        node = EmbeddedNode(settings, log, waits=wait)
         try:
             node.address()
         except BaseException:
             node.stop()
             raise
+        if not any(map(is_set, ("peers", "peer_listen", "config"))):
+            log.warn("no peers", NO_PEERS)
         handle = SessionHandle(
             [node.name], logger=logger, own_node=node, ids=ids, max_waiting=max_waiting
         )
@@ -210,7 +213,7 @@ class Turnstile(BlockingThrottling):
         inner = InnerCall.of(pending, first.cluster, blocks=True)
         pending.is_inner = inner is not None and bool(inner.outers)
         session = first if pending.is_inner else sessions.session_for(pending)
-        pending.blocks_exit = blocks_exit(threading.current_thread())
+        pending.joined_thread = joined_thread()
         span = begin_wait(pending)
         try:
             self._handle.add_waiting(pending)

@@ -165,6 +165,8 @@ def throttle(
 ) -> Decorator[Any, Any]:
     """Limits how often a function starts, over all processes that use the same name and nodes.
 
+    To make every call, use :func:`~turnstile.wrap` instead.
+
     A call never waits: without a free slot it returns ``on_throttled`` at once. A slot counts from
     the start of the function, however long it runs. The function may be ``async``. Put
     ``@classmethod`` and ``@staticmethod`` above this decorator.

@@ -5,12 +5,12 @@ from __future__ import annotations
 import asyncio
 import math
 import threading
-import time
 from contextvars import ContextVar
 from types import TracebackType
 from typing import NoReturn, Protocol
 
 from . import _check
+from ._base import time
 from ._holds.end import wait_written, written
 from ._holds.lease import Lease, to_text
 from .errors import NotOpen

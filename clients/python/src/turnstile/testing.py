@@ -14,7 +14,6 @@ from __future__ import annotations
 
 import asyncio
 import math
-import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
@@ -23,6 +22,7 @@ from itertools import count
 from threading import RLock
 
 from . import _check
+from ._base import time
 from ._check import NANOS, to_nanos
 from ._fakes.budget import Budget, reading_for
 from ._fakes.calendar import Calendar, find_zone

@@ -11,9 +11,10 @@ import hashlib
 import os
 import stat
 import tempfile
-import time
 from contextlib import suppress
 from pathlib import Path
+
+from .._base import time
 
 try:
     import fcntl

@@ -10,6 +10,7 @@ from typing import Any
 from .._base.answer import own_copy
 from .._base.locks import ProcessLock
 from .._base.log import ClientLog
+from .._base.time import perf_counter
 from ..errors import CostOverLimit, Refused, TurnstileError
 
 # The usual monotonic clock runs up to 8 % fast while the wall clock is corrected. Windows has no
@@ -19,7 +20,7 @@ _CLOCK = getattr(time, "CLOCK_MONOTONIC_RAW", None)
 
 def now() -> float:
     """The time by which shares are spent, in seconds."""
-    return time.perf_counter() if _CLOCK is None else time.clock_gettime(_CLOCK)
+    return perf_counter() if _CLOCK is None else time.clock_gettime(_CLOCK)
 
 
 class Share:

@@ -8,16 +8,23 @@ from __future__ import annotations
 
 import logging
 import math
-import time
 from contextlib import suppress
 from typing import Protocol
 
 from ..errors import WrongType
+from . import time
 from .spelling import DEFAULT_NODE, variable
 
 LONG_WAIT_SECONDS = 10.0
 
-_QUIET_SECONDS = {"failover": 10.0, "hold": 10.0, "lost": 10.0, "not ready": 60.0, "wait": 60.0}
+_QUIET_SECONDS = {
+    "failover": 10.0,
+    "hold": 10.0,
+    "lost": 10.0,
+    "no peers": math.inf,
+    "not ready": 60.0,
+    "wait": 60.0,
+}
 """The shortest time between two warnings of each kind."""
 
 
@@ -60,10 +67,15 @@ class ClientLog:
             self.logger.warning(message)
         return True
 
-    def long_wait(self, name: str, seconds: float, waiting: int) -> None:
+    def is_long_wait(self, seconds: float) -> bool:
+        """Whether :meth:`long_wait` would report a wait."""
+        return seconds >= LONG_WAIT_SECONDS and self.may_warn("wait")
+
+    def long_wait(self, name: str, seconds: float, waiting: int, cause: str = "") -> None:
         """Reports the longest wait, if it is long."""
-        if seconds >= LONG_WAIT_SECONDS:
-            self.warn("wait", f"a call has waited {seconds:.0f} s for {name!r}; waiting: {waiting}")
+        if self.is_long_wait(seconds):
+            message = f"a call has waited {seconds:.0f} s for {name!r}; waiting: {waiting}"
+            self.warn("wait", f"{message}; {cause}" if cause else message)
 
 
 class NodeLog:

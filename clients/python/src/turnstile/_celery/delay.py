@@ -7,13 +7,13 @@ Celery builds and routes the message as ever. Only the last step of publishing i
 from __future__ import annotations
 
 import logging
-import time
 from collections.abc import Callable
 from typing import Any
 from weakref import WeakKeyDictionary
 
 from kombu.messaging import Producer
 
+from .._base import time
 from . import rabbitmq, redis
 from .broker import CannotKeep, Refused
 

@@ -13,7 +13,6 @@ from __future__ import annotations
 import math
 import mmap
 import struct
-import time
 import zlib
 from collections import deque
 from collections.abc import Iterator
@@ -25,6 +24,7 @@ import billiard  # type: ignore[import-untyped]
 from billiard.process import current_process  # type: ignore[import-untyped]
 from celery.signals import worker_init, worker_process_init
 
+from .._base import time
 from .._jobs.room import Room, leaves_room
 
 _BEGUN_SHARE = 0.75

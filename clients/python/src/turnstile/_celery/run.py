@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import math
-import time
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, suppress
 from functools import partial
@@ -16,6 +15,7 @@ from typing import Any, NamedTuple
 from celery.exceptions import Ignore, Reject, Retry, SoftTimeLimitExceeded
 from kombu.exceptions import OperationalError
 
+from .._base import time
 from .._check import MAX_WAIT_SECONDS
 from .._jobs.deferrals import Deferral
 from .._jobs.job import Job, current_job, to_label

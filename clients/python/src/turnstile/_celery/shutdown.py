@@ -6,11 +6,11 @@ import math
 import mmap
 import struct
 import threading
-import time
 import weakref
 
 from celery.signals import worker_shutting_down
 
+from .._base import time
 from .._base.locks import new_lock
 from .._base.threads import start_detached
 from .._jobs.job import Job

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from threading import RLock
 
+from .._base import time
 from .._holds.deadlocks import Deadlocks
 from .._holds.nesting import InnerCall
 from .._sessions.nested_lookups import FIRST_PAUSE_SECONDS

@@ -29,6 +29,7 @@ from .holds import NEVER, PATIENCE_SECONDS
 from .line import Blocked, Waiter, line_up
 from .nesting import FakeNesting
 from .tickets import FakeTickets
+from .timer import LoopTimer
 
 _IDLE_TURNS = 8
 """How many turns of the event loop pass without an event before the clock advances."""
@@ -59,13 +60,13 @@ class WaitingTasks:
     def __init__(self, fake: _Fake, loop: asyncio.AbstractEventLoop) -> None:
         self._fake = fake
         self._loop = loop
-        self._patience: asyncio.TimerHandle | None = None
-        self._nesting_check: asyncio.TimerHandle | None = None
+        self._patience: LoopTimer | None = None
+        self._nesting_check: LoopTimer | None = None
         self.answers: dict[Waiter, asyncio.Future[Slot]] = {}
         self._is_serving = False
         self._idle_turns = 0
         self._context = Context()
-        """For callbacks and timers, which would otherwise keep the context of one caller alive."""
+        """For callbacks, which would otherwise keep the context of one caller alive."""
 
     async def acquire(self, waiter: Waiter) -> Slot:
         """Waits for the slot of a request."""
@@ -151,9 +152,7 @@ class WaitingTasks:
         fake = self._fake
         if not (fake._nesting and self.answers):
             return False
-        self._nesting_check = self._loop.call_later(
-            FIRST_PAUSE_SECONDS, self._resolve_nesting, context=self._context
-        )
+        self._nesting_check = LoopTimer(self._loop, FIRST_PAUSE_SECONDS, self._resolve_nesting)
         with fake._lock:
             return fake._nesting.resolve(fake.clock.nanos)
 
@@ -166,9 +165,7 @@ class WaitingTasks:
         self._is_serving = False
         if until < NEVER:
             seconds = min((until - now) / NANOS, PATIENCE_SECONDS)
-            self._patience = self._loop.call_later(
-                seconds, self._advance_to, until, context=self._context
-            )
+            self._patience = LoopTimer(self._loop, seconds, lambda: self._advance_to(until))
 
     def _advance_to(self, nanos: int) -> None:
         self._fake.clock._advance_to(nanos)

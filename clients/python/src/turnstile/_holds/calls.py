@@ -7,7 +7,6 @@ renewals. Must not: read a socket, start a thread, or be used by two threads.
 from __future__ import annotations
 
 import math
-import time
 from collections import deque
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
@@ -16,6 +15,7 @@ from functools import partial
 
 from google.protobuf.message import DecodeError
 
+from .._base import time
 from .._base.answer import fail
 from .._check import NANOS
 from .._wire.grpc import PROTOCOL_ERROR

@@ -9,11 +9,11 @@ be used by two threads at once.
 from __future__ import annotations
 
 import gc
-import time
 from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import NamedTuple, TypeAlias
 
+from .._base import time
 from .._wire.messages import describe_blocker
 from ..errors import NestedCall
 from ..v1 import throttle_pb2 as v1

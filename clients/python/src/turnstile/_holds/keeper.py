@@ -8,11 +8,11 @@ thread, or be used by two threads.
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
 from functools import partial
 
+from .._base import time
 from .._base.log import ClientLog
 from .._wire.messages import LOST_AFTER, to_seconds
 from .._wire.pending import UnaryCall

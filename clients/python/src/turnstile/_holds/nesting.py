@@ -11,13 +11,13 @@ from __future__ import annotations
 import asyncio
 import os
 import threading
-import time
 from collections.abc import Hashable
 from contextvars import ContextVar
 from functools import partial
 from typing import TypeAlias
 from weakref import WeakValueDictionary
 
+from .._base import time
 from .._base.locks import after_fork
 from .._wire.pending import PendingAcquire
 from ..connection import Connection

@@ -9,10 +9,10 @@ Promises: each barrier opens within ``FLUSH_SECONDS``. Must not: be used by two 
 from __future__ import annotations
 
 import math
-import time
 from collections import deque
 from typing import NamedTuple
 
+from .._base import time
 from .._base.answer import Answer
 from .calls import FLUSH_SECONDS, HoldCalls
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import threading
-import time
 
+from .._base import time
 from .._base.answer import Answer
 from .._base.loop_inbox import completion
 

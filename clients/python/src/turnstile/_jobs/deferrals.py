@@ -9,13 +9,13 @@ from __future__ import annotations
 import copy
 import random
 import threading
-import time
 import weakref
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import TypeAlias
 
+from .._base import time
 from ..errors import BoundReached, Deferred, NotNow, Unavailable
 from .handover import Look
 

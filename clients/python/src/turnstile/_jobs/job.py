@@ -33,6 +33,7 @@ from contextvars import ContextVar
 from functools import partial
 from typing import TypeVar
 
+from .._base.time import monotonic
 from .._check import MAX_LABEL_BYTES
 from .._wire.pending import PendingAcquire
 from ..connection import Connection, ConnectionLike, ScopeLike
@@ -297,7 +298,7 @@ class Job:
         fail, because the next run repeats them. The refusal is bounded like an echo, because such
         a task may also serve other jobs.
         """
-        self._handed_back_at = time.monotonic()
+        self._handed_back_at = monotonic()
         self.end_waits(asyncio.CancelledError("the job runs again"), is_imposed=False)
         handover = self.handover
         handover.next_stays |= handover.stays and self.calls == 0
@@ -371,7 +372,7 @@ class Job:
 
     def refuses_calls(self) -> bool:
         """Whether it was handed back a moment ago."""
-        return time.monotonic() - self._handed_back_at < ECHO_SECONDS
+        return monotonic() - self._handed_back_at < ECHO_SECONDS
 
     def member_of(self, key: LaneKey) -> tuple[Room, Member]:
         """Its membership in a lane, and the room of that."""

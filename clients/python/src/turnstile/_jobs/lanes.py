@@ -15,12 +15,12 @@ import base64
 import hashlib
 import json
 import math
-import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Literal, TypeAlias
 
+from .._base import time
 from ..permit import Slot
 from ..v1 import throttle_pb2 as v1
 

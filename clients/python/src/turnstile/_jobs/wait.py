@@ -20,11 +20,11 @@ import asyncio
 import concurrent.futures
 import dataclasses
 import math
-import time
 from collections.abc import Callable, Generator, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from typing import Any, Literal, Protocol, TypeAlias, TypeVar
 
+from .._base import time
 from .._base.answer import Answer
 from .._check import NANOS, SHORTEST_SECONDS
 from .._ids import new_ids

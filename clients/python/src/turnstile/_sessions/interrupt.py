@@ -1,77 +1,157 @@
-"""Detects that Ctrl-C has interrupted the main thread while it waits for other threads.
+"""Ends the waits that would keep a program from ending after Ctrl-C.
 
 Python raises ``KeyboardInterrupt`` in the main thread only. That thread then leaves the ``with``
 block of a ``ThreadPoolExecutor``, which joins the pool's threads. If they wait for slots, the
-program would not end before the last of them is served.
+program would not end before the pool's last task is served.
 
+Promises: only calls that were waiting are interrupted, and the tasks that were queued behind them.
+Those tasks make their calls later: in a thread that has called before, for a connection that is
+still full, while the main thread joins.
 Must not: install a signal handler. Signal handlers belong to the program.
 """
 
 from __future__ import annotations
 
+import math
 import sys
 import threading
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from weakref import WeakSet
+
+from .._check import NANOS
+from .._wire.pending import PendingAcquire
 
 _CHECK_INTERVAL_SECONDS = 0.25
 
 _MIN_HANDLING_SECONDS = 0.2
-"""How long the main thread must be handling an interrupt before it counts. Programs that continue
-after an interrupt, such as an interactive shell, handle it faster."""
+"""How long a call must wait during an interrupt before it ends. A call with free capacity gets its
+slot faster, and an interactive shell handles an interrupt faster.
+"""
+
+
+@dataclass(slots=True)
+class _Interrupt:
+    """One Ctrl-C, and what was there before it."""
+
+    error_id: int
+    """A reference to the exception would keep the main thread's frames alive."""
+    since: float
+    waiting: set[PendingAcquire]
+    threads: set[threading.Thread]
+    backlogs: set[tuple[str, str]]
+    abandoned: set[tuple[str, str]] = field(default_factory=set)
+    """The backlogs of which a call was interrupted."""
+
+    def has_queued(self, call: PendingAcquire) -> bool:
+        return call.joined_thread in self.threads and _key(call) in self.backlogs and _is_joining()
 
 
 class InterruptWatch:
-    """Watches the main thread. One thread calls :meth:`is_interrupted` often."""
+    """Watches the main thread for one session. Only for the session's thread."""
 
-    def __init__(self) -> None:
-        self._interrupt_id: int | None = None
-        """The ``id`` of the interrupt. A reference to the exception would keep the main thread's
-        frames alive.
-        """
-        self._since = 0.0
-        self._next_check_at = 0.0
-        self._confirmed_id: int | None = None
-        """The ``id`` of the interrupt, once it counts."""
+    def __init__(
+        self, send: Callable[[PendingAcquire], None], cancel: Callable[[PendingAcquire], None]
+    ) -> None:
+        self._send, self._cancel = send, cancel
+        self._new: list[PendingAcquire] = []
+        """The calls since the last look at the main thread."""
+        self._calls: set[PendingAcquire] = set()
+        self._threads: WeakSet[threading.Thread] = WeakSet()
+        self._interrupt: _Interrupt | None = None
+        self._check_at = math.inf
 
-    def is_interrupted(self, now: float) -> bool:
-        """Whether an interrupt has ended the main thread, or is being handled there for a while."""
-        if self._interrupt_id is None and now < self._next_check_at:
-            return False
-        self._next_check_at = now + _CHECK_INTERVAL_SECONDS
-        interrupt_id = _current_interrupt_id()
-        if interrupt_id != self._interrupt_id:
-            self._interrupt_id, self._since = interrupt_id, now
-        is_interrupted = interrupt_id is not None and now >= self._since + _MIN_HANDLING_SECONDS
-        self._confirmed_id = interrupt_id if is_interrupted else None
-        return is_interrupted
+    def acquire(self, call: PendingAcquire) -> None:
+        """Sends the call of a thread that Python joins, unless its backlog was interrupted."""
+        interrupt = self._interrupt
+        if (
+            interrupt is not None
+            and _key(call) in interrupt.abandoned
+            and interrupt.has_queued(call)
+            and interrupt.error_id == _current_interrupt_id()
+        ):
+            call.answer.fail(KeyboardInterrupt())
+            return
+        self.watch(call)
+        self._send(call)
 
-    def is_still_interrupted(self) -> bool:
-        """Whether the interrupt of the last check still counts. Any thread may ask."""
-        return self._confirmed_id is not None and self._confirmed_id == _current_interrupt_id()
+    def watch(self, call: PendingAcquire) -> None:
+        """Watches a call until it has an answer."""
+        self._new.append(call)
 
-    def next_check_at(self) -> float:
-        """The time of the next check."""
-        return self._next_check_at
+    def poll(self, now: float) -> float:
+        """Ends the calls that are interrupted. Returns when to call again."""
+        if not self._new and now < self._check_at:
+            return self._check_at
+        self._look(now)
+        self._calls.update(self._new)
+        self._threads.update(call.joined_thread for call in self._new if call.joined_thread)
+        self._new.clear()
+        if now >= self._check_at:
+            self._calls = {call for call in self._calls if not call.answer.done()}
+            self._check_at = math.inf
+            if self._interrupt is not None:
+                self._end_calls(self._interrupt, now)
+        if self._calls or self._interrupt is not None:
+            self._check_at = min(self._check_at, now + _CHECK_INTERVAL_SECONDS)
+        return self._check_at
+
+    def _look(self, now: float) -> None:
+        error_id = _current_interrupt_id()
+        if error_id is None:
+            self._interrupt = None
+        elif self._interrupt is None or self._interrupt.error_id != error_id:
+            # A call that has outlasted a check may have got its slot only after the interrupt.
+            checked_at = self._check_at - _CHECK_INTERVAL_SECONDS - _MIN_HANDLING_SECONDS
+            waiting = {
+                it for it in self._calls if not it.answer.done() or it.began_at / NANOS < checked_at
+            }
+            backlogs = set(map(_key, waiting))
+            self._interrupt = _Interrupt(error_id, now, waiting, set(self._threads), backlogs)
+
+    def _end_calls(self, interrupt: _Interrupt, now: float) -> None:
+        for call in self._calls:
+            is_due = now >= max(interrupt.since, call.began_at / NANOS) + _MIN_HANDLING_SECONDS
+            if is_due and (call in interrupt.waiting or interrupt.has_queued(call)):
+                interrupt.abandoned.add(_key(call))
+                self._cancel(call)
+                # Not an `Exception`: a thread that retries failed calls would catch it.
+                call.fail(KeyboardInterrupt())
+
+
+def joined_thread() -> threading.Thread | None:
+    """The current thread, if Python joins it before the program ends."""
+    thread = threading.current_thread()
+    return None if thread.daemon or thread is threading.main_thread() else thread
+
+
+def _key(call: PendingAcquire) -> tuple[str, str]:
+    return call.connection.platform, call.connection.connection
 
 
 def _current_interrupt_id() -> int | None:
     """Identifies the interrupt that the main thread is handling, or that has ended it."""
-    main = threading.main_thread().ident or 0
-    if getattr(sys, "last_type", None) is KeyboardInterrupt and _has_ended(main):
+    if getattr(sys, "last_type", None) is KeyboardInterrupt and _has_ended():
         return id(KeyboardInterrupt)
-    handled: object = sys._current_exceptions().get(main)
+    handled: object = sys._current_exceptions().get(threading.main_thread().ident or 0)
     # Python 3.11 and earlier return a tuple of type, exception and traceback.
     error = handled[1] if isinstance(handled, tuple) else handled
     return id(error) if isinstance(error, KeyboardInterrupt) else None
 
 
-def _has_ended(main: int) -> bool:
+def _has_ended() -> bool:
     """Whether the main thread has left the program's code and joins the other threads."""
-    frame = sys._current_frames().get(main)
-    while frame is not None and frame.f_back is not None:
+    return all(name.startswith("threading.") for name in _main_stack()[-1:])
+
+
+def _is_joining() -> bool:
+    return "threading.join" in _main_stack() or _has_ended()
+
+
+def _main_stack() -> list[str]:
+    """The functions that the main thread runs, innermost first."""
+    names, frame = [], sys._current_frames().get(threading.main_thread().ident or 0)
+    while frame is not None:
+        names.append(f"{frame.f_globals.get('__name__')}.{frame.f_code.co_name}")
         frame = frame.f_back
-    return frame is None or frame.f_globals.get("__name__") == threading.__name__
-
-
-def blocks_exit(thread: threading.Thread) -> bool:
-    """Whether Python joins this thread before the program ends."""
-    return not thread.daemon and thread is not threading.main_thread()
+    return names

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import heapq
 import math
-import time
 from collections.abc import Callable, Iterable
 from concurrent.futures import Future
 from contextlib import suppress
@@ -17,6 +16,7 @@ from functools import partial
 
 from google.protobuf.message import DecodeError
 
+from .._base import time
 from .._holds.deadlocks import Account, Deadlocks
 from .._holds.nesting import InnerCall
 from .._wire.pending import PendingAcquire, UnaryCall

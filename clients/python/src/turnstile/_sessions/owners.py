@@ -13,10 +13,10 @@ from __future__ import annotations
 
 import math
 import threading
-import time
 from collections.abc import Sequence
 from contextlib import suppress
 
+from .._base import time
 from .._base.log import ClientLog
 from .._wire.messages import Grant
 from .._wire.pending import PendingAcquire

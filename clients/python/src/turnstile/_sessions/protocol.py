@@ -7,12 +7,12 @@ handed out but requested again. Must not: read a socket, start a thread, or be u
 from __future__ import annotations
 
 import math
-import time
 from collections import Counter
 from collections.abc import Callable, Collection
 
 from google.protobuf.message import DecodeError
 
+from .._base import time
 from .._check import NANOS
 from .._ids import new_ids
 from .._wire.faults import NodeFaults
@@ -185,13 +185,6 @@ class SessionProtocol:
         if self._pending.get(pending.request_id) is pending:
             self._send_cancel(pending)
             self._remove_unanswered(pending)
-
-    def interrupt(self) -> None:
-        """Ends the requests that would keep the program from ending after Ctrl-C."""
-        for pending in [pending for pending in self._pending.values() if pending.blocks_exit]:
-            self.cancel(pending)
-            # Not an `Exception`: a thread that retries failed calls would catch it.
-            pending.fail(KeyboardInterrupt())
 
     def reacquire(self, pending: PendingAcquire, slot: HeldSlot) -> None:
         """Requests a slot again whose grant reached its caller too late. The same attempt makes the

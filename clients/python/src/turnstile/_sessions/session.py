@@ -19,7 +19,6 @@ import math
 import selectors
 import socket
 import threading
-import time
 from collections import deque
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
@@ -27,6 +26,7 @@ from contextlib import suppress
 from functools import partial
 from random import randrange
 
+from .._base import time
 from .._base.answer import Answer, fail
 from .._base.locks import park
 from .._base.log import ClientLog, NodeLog
@@ -85,7 +85,7 @@ class Session:
         self._nested = NestedLookups(self._protocol.call)
         self._protocol.on_refusal = self._nested.on_refusal
         self._protocol.on_stale_grant = self._holds.calls.end_unused
-        self._interrupts = InterruptWatch()
+        self._interrupts = InterruptWatch(self._protocol.acquire, self._protocol.cancel)
         self._timer_at = math.inf
         self._stalls = StallWatch(self.nodes, credentials, log)
         self._node_log = NodeLog(log, len(self.nodes))
@@ -137,15 +137,14 @@ class Session:
 
     def acquire(self, pending: PendingAcquire) -> None:
         """Requests a slot. ``pending.answer`` gets the slot or the error."""
-        if pending.blocks_exit and self._interrupts.is_still_interrupted():
-            # A pool's threads take all its other tasks before they end, and there may be many.
-            pending.answer.fail(KeyboardInterrupt())
-            return
-        self._post(partial(self._protocol.acquire, pending), pending.answer.fail)
+        receiver = self._protocol if pending.joined_thread is None else self._interrupts
+        self._post(partial(receiver.acquire, pending), pending.answer.fail)
 
     def reacquire(self, pending: PendingAcquire, slot: HeldSlot) -> None:
         """Requests a slot again, at its former position, because the grant came too late."""
         pending.answer = Answer()
+        if pending.joined_thread is not None:
+            self._post(partial(self._interrupts.watch, pending))
         self._post(partial(self._protocol.reacquire, pending, slot), pending.answer.fail)
 
     def explain(self, span: WaitSpan) -> None:
@@ -311,13 +310,10 @@ class Session:
             # selector. A try would then fail open although its node has refused it.
             self._read_link()
         protocol, link = self._protocol, self._link
-        is_open, next_at = protocol.is_open, until
-        if protocol.has_pending_acquires:
-            if self._interrupts.is_interrupted(now):
-                protocol.interrupt()
-            next_at = min(until, self._interrupts.next_check_at())
+        is_open = protocol.is_open
         next_at = min(
-            next_at,
+            until,
+            self._interrupts.poll(now),
             self._stalls.poll(now, self.address, protocol),
             self._causes.poll(now, is_open),
             self._nested.poll(now, is_open),

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Callable
 from concurrent.futures import Future
 from functools import partial
 
 from google.protobuf.message import DecodeError
 
+from .._base import time
 from .._check import NANOS
 from .._holds.calls import Renewed
 from .._holds.keeper import NodeLease

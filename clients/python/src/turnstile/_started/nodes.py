@@ -24,12 +24,16 @@ from typing import IO
 
 from .._base.locks import new_lock
 from ..errors import Unavailable
-from .late_death import STOP_TIMEOUT_SECONDS
 
 LOCAL = "local"
 """Stands for the node that all programs of this user share."""
 
 _OWN = "own:"
+
+STOP_TIMEOUT_SECONDS = 25
+"""How long a node may take to end. It needs at most 5 s to end its calls, 11 s to hand over, and,
+as the last node of its cluster, 5 s to save a checkpoint.
+"""
 
 _log = logging.getLogger("turnstile")
 _own_nodes: dict[str, OwnNode] = {}

@@ -11,8 +11,8 @@ Must not: read a socket, or be used by two threads.
 from __future__ import annotations
 
 import ssl
-import time
 
+from .._base import time
 from ..errors import Refused
 from .grpc import NodeFailed, NodeFault
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import http.client
 import json
+import socket
+from contextlib import ExitStack
 from typing import Any
 
 from .._started.nodes import find_address, forget_address
@@ -53,21 +55,28 @@ def to_fault(status: int, answer: dict[str, Any]) -> NodeFault:
 def call_http(
     node: str, credentials: Credentials, method: str, path: str, body: dict[str, Any] | None
 ) -> tuple[int, bytes]:
-    """Makes a call, and returns the status and the body of any answer."""
+    """Makes a call, and returns the status and the body of any answer.
+
+    It writes to a socket, because vcrpy and tracers take the requests of ``HTTPConnection`` for
+    those of the program.
+    """
     address = find_address(node, is_recent_enough=True)
     host, port = split_address(address)
-    link: http.client.HTTPConnection
-    if has_tls(address):
-        context = tls_context(credentials)
-        link = http.client.HTTPSConnection(
-            host, port, timeout=REPLY_TIMEOUT_SECONDS, context=context
-        )
-    else:
-        link = http.client.HTTPConnection(host, port, timeout=REPLY_TIMEOUT_SECONDS)
-    try:
-        all_headers = {"Content-Type": "application/json"} | headers(credentials)
-        link.request(method, path, None if body is None else json.dumps(body), all_headers)
-        response = link.getresponse()
+    content = "" if body is None else json.dumps(body)
+    fields = {
+        "Host": f"[{host}]:{port}" if ":" in host else f"{host}:{port}",
+        "Content-Type": "application/json",
+        "Content-Length": len(content),
+        **headers(credentials),
+    }
+    head = "".join(f"{name}: {value}\r\n" for name, value in fields.items())
+    with ExitStack() as stack:
+        link = stack.enter_context(socket.create_connection((host, port), REPLY_TIMEOUT_SECONDS))
+        link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if has_tls(address):
+            context = tls_context(credentials)
+            link = stack.enter_context(context.wrap_socket(link, server_hostname=host))
+        link.sendall(f"{method} {path} HTTP/1.1\r\n{head}\r\n{content}".encode("ascii"))
+        response = stack.enter_context(http.client.HTTPResponse(link, method=method))
+        response.begin()
         return response.status, response.read()
-    finally:
-        link.close()

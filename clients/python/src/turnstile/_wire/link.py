@@ -9,8 +9,8 @@ import math
 import selectors
 import socket
 import ssl
-import time
 
+from .._base import time
 from .._started.nodes import find_address, is_started_here, known_address
 from ..credentials import Credentials, has_tls, headers, tls_context
 from .faults import to_failure

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from dataclasses import dataclass
 from functools import lru_cache
 
@@ -11,6 +10,7 @@ from google.protobuf.message import DecodeError
 from google.rpc import error_details_pb2, status_pb2
 
 from .. import errors
+from .._base import time
 from .._check import NANOS, to_nanos
 from ..connection import MAX_REMEMBERED_LIMITS, Connection, RateLimit, all_limits
 from ..v1 import throttle_pb2 as v1
@@ -237,7 +237,7 @@ _COUNTED = {
 _PERIODS = {v1.PERIOD_HOUR: "hour", v1.PERIOD_DAY: "day", v1.PERIOD_MONTH: "month"}
 
 _ORIGINS = {
-    v1.LIMIT_ORIGIN_OTHER_CALLER: ", which another caller declared,",
+    v1.LIMIT_ORIGIN_OTHER_CALLER: ", which an earlier run or another caller declared,",
     v1.LIMIT_ORIGIN_OPERATOR: ", which an operator set,",
 }
 

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-import time
 from concurrent.futures import Future
 from dataclasses import dataclass, field
+from threading import Thread
 from typing import TypeAlias
 
 from .. import _check
+from .._base import time
 from .._base.answer import Answer, fail
 from .._check import to_nanos
 from .._ids import new_ids
@@ -94,8 +95,8 @@ class PendingAcquire:
     """Whether the call is made inside another call that has a hold."""
     times_sent: int = 0
     """How often it was sent with its current request id."""
-    blocks_exit: bool = False
-    """Whether Python joins the waiting thread before the program ends."""
+    joined_thread: Thread | None = None
+    """The thread that waits, if Python joins it before the program ends."""
     failures_before: int = 0
     """The protocol's count of failures when this request was added."""
     answer: Answer[HeldSlot] = field(default_factory=Answer)

@@ -16,6 +16,7 @@ from typing import Any, TypeAlias, TypeVar
 
 from .. import _check
 from .._base.threads import is_session_thread
+from .._base.time import monotonic
 from .._holds.end import wait_written, written
 from .._holds.lease import CancelOnLoss, Lease
 from .._jobs.job import current_job, scoped
@@ -301,7 +302,7 @@ class Call(_BaseCall):
         """Returns a permit that was granted after the delay."""
         spent, nap = 0.0, _FIRST_NAP_SECONDS
         while True:
-            began, is_due = time.monotonic(), passed + spent >= delay
+            began, is_due = monotonic(), passed + spent >= delay
             try:
                 with self._waiting(grace=max(delay - spent, 0)) as options:
                     permit = self._client.acquire(self._connection, **options)
@@ -309,11 +310,11 @@ class Call(_BaseCall):
                 # A job may be deferred by these. For other callers they may pass with the delay.
                 if is_due or current_job() is not None:
                     raise
-                spent += time.monotonic() - began
+                spent += monotonic() - began
                 nap = delay
             else:
                 # The clock of a fake client runs ahead of the real one.
-                spent += max(time.monotonic() - began, permit.waited)
+                spent += max(monotonic() - began, permit.waited)
                 if is_due or passed + spent >= delay:
                     return permit
                 # The pause has not reached the owner yet, or has ended early.
@@ -325,7 +326,7 @@ class Call(_BaseCall):
     def pause_if_refused(self, status: int, headers: Mapping[str, str], body: bytes) -> None:
         """Pauses a scope or the connection if the response is a refusal that concerns others."""
         if pause := self._pause_for(status, headers, body):
-            asked = Pause(pause.pop("seconds"), time.monotonic())
+            asked = Pause(pause.pop("seconds"), monotonic())
             with self._logging_failure("pause a connection that was refused"):
                 self._client.penalize(self._connection, asked.seconds, **pause)
                 self.pause = asked

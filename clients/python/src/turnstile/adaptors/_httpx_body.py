@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import functools
-import time
 import zlib
 from collections.abc import AsyncGenerator, AsyncIterator, Iterator
 from typing import Any
 
+from .._base import time
 from ..errors import HoldLost
 from ._call import AsyncCall, Call
 from ._refusal import BODY_TIMEOUT_SECONDS, MAX_BODY_BYTES, bytes_ahead

@@ -13,6 +13,7 @@ from typing import Any
 from urllib3 import HTTPResponse, Retry
 from urllib3.exceptions import HTTPError, MaxRetryError
 
+from .._base.time import monotonic
 from ..errors import HoldLost
 from ._call import Call, Pause
 from ._refusal import BODY_TIMEOUT_SECONDS, MAX_BODY_BYTES, bytes_ahead, may_refuse
@@ -92,7 +93,7 @@ def _sleepless(retry: Retry, pause: Pause, postpone: Callable[[float, float], No
             # A deferred job would return at the end of the pause, which is too early.
             time.sleep(seconds)
         else:
-            postpone(seconds, 0 if is_date else time.monotonic() - pause.asked_at)
+            postpone(seconds, 0 if is_date else monotonic() - pause.asked_at)
 
     class Sleepless(Retry):
         def sleep_for_retry(self, response: Any) -> bool:
@@ -134,9 +135,9 @@ class ReadAhead(io.RawIOBase):
         self._error: Exception | None = None
         self._owns_response = False
         enough = bytes_ahead(response.status)
-        reads_until = time.monotonic() + BODY_TIMEOUT_SECONDS
+        reads_until = monotonic() + BODY_TIMEOUT_SECONDS
         try:
-            while len(self._ahead) < enough and time.monotonic() < reads_until:
+            while len(self._ahead) < enough and monotonic() < reads_until:
                 chunk = self._read(enough, decode_content=False)
                 if not chunk:
                     break

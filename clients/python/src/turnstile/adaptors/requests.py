@@ -11,6 +11,7 @@
 from __future__ import annotations
 
 from contextvars import ContextVar
+from copy import copy, deepcopy
 from functools import partial
 from typing import Any
 
@@ -61,6 +62,18 @@ class ThrottlingAdapter(HTTPAdapter):
         super().__init__(**options)
         self._client = client
         self._connection_of = connection_of
+
+    def __getstate__(self) -> dict[str, Any]:
+        names = (*self.__attrs__, "_options", "_client", "_connection_of")
+        return {name: getattr(self, name, None) for name in names}
+
+    def __deepcopy__(self, memo: dict[int, Any]) -> ThrottlingAdapter:
+        # The copy shares the client, because a copy of a fake would have limits of its own.
+        memo.setdefault(id(self._client), self._client)
+        copied = memo[id(self)] = copy(self)
+        for name, value in deepcopy(self.__getstate__(), memo).items():
+            setattr(copied, name, value)
+        return copied
 
     @property
     def max_retries(self) -> Retry:

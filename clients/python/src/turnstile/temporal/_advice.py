@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import logging
-import time
 from concurrent.futures import Future
 
+from .._base import time
 from .._jobs.wait import Wait
 from .._sessions.causes import explain_call
 from ..v1 import throttle_pb2 as v1

@@ -10,7 +10,6 @@ import asyncio
 import contextvars
 import math
 import random
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field
@@ -20,6 +19,7 @@ from temporalio.activity import shield_thread_cancel_exception
 from temporalio.exceptions import CancelledError
 from temporalio.worker import ExecuteActivityInput
 
+from .._base import time
 from .._check import MAX_WAIT_SECONDS
 from .._jobs.deferrals import Deferral, related
 from .._jobs.job import Job, to_label

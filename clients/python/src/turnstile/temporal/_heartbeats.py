@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import copy
 import dataclasses
-import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
@@ -17,6 +16,8 @@ from typing import Any
 from temporalio import activity
 from temporalio.common import RawValue
 from temporalio.worker import ActivityOutboundInterceptor
+
+from .._base import time
 
 _HANDOVER = "turnstileTickets"
 

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import math
-import time
 from datetime import timedelta
 
 from temporalio import activity
 from temporalio.common import RetryPolicy
+
+from .._base import time
 
 DEFERRED_ERROR_TYPE = "TurnstileDeferred"
 """The ``type`` of the ``ApplicationError`` with which a deferred attempt ends."""

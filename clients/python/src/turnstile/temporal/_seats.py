@@ -8,12 +8,12 @@ backlog takes only half of the seats that other lanes leave.
 from __future__ import annotations
 
 import bisect
-import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
+from .._base import time
 from .._jobs.lanes import Lane
 from .._jobs.wait import ROUND_TRIP_SECONDS
 from ._slots import ActivitySlots
