@@ -2,6 +2,17 @@ import js from "@eslint/js";
 import { defineConfig, globalIgnores } from "eslint/config";
 import tseslint from "typescript-eslint";
 
+const FAKED_GLOBALS = [
+  "performance",
+  "queueMicrotask",
+  "setImmediate",
+  "setTimeout",
+  "clearTimeout",
+  "setInterval",
+  "clearInterval",
+];
+const message = "Tests of users fake it: use src/clock.ts.";
+
 export default defineConfig(
   globalIgnores(["dist/", "**/build/", "src/gen/"]),
   js.configs.recommended,
@@ -24,6 +35,19 @@ export default defineConfig(
             { from: "package", name: ["test", "describe", "it"], package: "node:test" },
           ],
         },
+      ],
+    },
+  },
+  {
+    // The timers of axios belong to the program, so its fakes apply to them.
+    files: ["src/**"],
+    ignores: ["src/clock.ts", "src/adaptors/axios_redirects.ts"],
+    rules: {
+      "no-restricted-globals": ["error", ...FAKED_GLOBALS.map((name) => ({ name, message }))],
+      "no-restricted-imports": ["error", { patterns: [{ regex: "^node:timers", message }] }],
+      "no-restricted-properties": [
+        "error",
+        ...["hrtime", "nextTick"].map((property) => ({ object: "process", property, message })),
       ],
     },
   },

@@ -5,7 +5,7 @@ import tseslint from "typescript-eslint";
 
 import client from "./eslint.config.js";
 
-const GLOBALS = ["console", "fetch", "performance", "process", "Response", "URL"];
+const GLOBALS = ["clearInterval", "console", "crypto", "fetch", "performance", "process", "Response", "setInterval", "URL"];
 
 export default defineConfig(
   // The examples are TypeScript projects, so the rules that need types apply to them.
@@ -17,4 +17,6 @@ export default defineConfig(
       globals: Object.fromEntries(GLOBALS.map((name) => [name, "readonly"])),
     },
   },
+  {
+ files: ["**/*.cjs"], languageOptions: { sourceType: "commonjs" }, rules: { "@typescript-eslint/no-require-imports": "off" } },
 );

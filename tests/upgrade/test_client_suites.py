@@ -19,6 +19,7 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 
 import pytest
+from harness import ROOT
 
 from client_packages import attempt, python_package, typescript_package, typescript_project
 from releases import ATTEMPTS, FORMER, RELEASES, Release
@@ -165,9 +166,15 @@ def test_the_typescript_tests_and_examples_of_a_release_compile_and_pass(
     if bundler.exists() and selection != SHORT_TYPESCRIPT:
         assert attempt("node", bundler, cwd=project).returncode == 0
 
+    # The tests move the client's time by mocks of the global clocks.
+    clock = project / "build/test/support/mockable_clock.js"
+    source = (ROOT / "clients/typescript/test/support/mockable_clock.ts").read_text()
+    clock.write_text(source.replace(" as const", ""))
+
     def failures_of(file: str) -> Failures:
         built = Path("build", file).with_suffix(".js")
         node = ("node", "--disable-warning=TurnstileWarning", "--test-reporter=tap")
+        node += (f"--import={clock}",)
         ran = attempt("timeout", "--kill-after=10", "10m", *node, built, cwd=project, **variables)
         print(ran.stdout, ran.stderr)
         found = re.findall(r"^ *not ok \d+ - ([^\n]*)\n(.*?)^ *\.\.\.$", ran.stdout, re.M | re.S)

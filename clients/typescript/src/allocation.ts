@@ -1,3 +1,4 @@
+import { clock } from "./clock.js";
 import { currentCaller, detached, type AsCaller } from "./context.js";
 import { Identity, type Credentials } from "./credentials.js";
 import { ClosedError, ThrottleError, throttleError } from "./errors.js";
@@ -31,7 +32,7 @@ interface Waiting {
 
 /** Seconds of a clock that never goes back. */
 function now(): number {
-  return performance.now() / 1000;
+  return clock.now() / 1000;
 }
 
 /** A client's part of the limit of one resource. */
@@ -128,7 +129,7 @@ export class Allocation {
 
   /** Serves the callers that wait, as far as possible, and sets a timer for the next one. */
   #serve(): void {
-    clearTimeout(this.#timer);
+    clock.clearTimeout(this.#timer);
     for (let first = this.#queue[0]; first !== undefined; first = this.#queue[0]) {
       const hasShare = now() < this.#endsAt && this.#rate > 0;
       if (this.#error !== undefined) {
@@ -149,7 +150,9 @@ export class Allocation {
       } else {
         if (!hasShare) return;
         const seconds = (first.calls - this.#saved) / this.#rate;
-        this.#timer = detached(() => setTimeout(this.#serve.bind(this), Math.ceil(seconds * 1000)));
+        this.#timer = detached(() =>
+          clock.setTimeout(this.#serve.bind(this), Math.ceil(seconds * 1000)),
+        );
         return;
       }
       this.#queue.shift();
@@ -228,7 +231,7 @@ export class AllocationClient {
   }
 
   #end(error: Error): void {
-    clearTimeout(this.#timer);
+    clock.clearTimeout(this.#timer);
     if (this.#error !== undefined) return;
     this.#error = error;
     for (const allocation of this.#resources.values()) allocation.end(error);
@@ -255,13 +258,13 @@ export class AllocationClient {
   }
 
   #beatSoon(delay: number): void {
-    clearTimeout(this.#timer);
+    clock.clearTimeout(this.#timer);
     const beat = () => {
       this.#calling = this.#calling.then(async () => {
         if (this.#error === undefined) await this.#beat();
       });
     };
-    this.#timer = detached(() => setTimeout(beat, delay));
+    this.#timer = detached(() => clock.setTimeout(beat, delay));
   }
 
   async #beat(): Promise<void> {

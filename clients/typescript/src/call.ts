@@ -1,5 +1,6 @@
 /** Runs the function of a granted request, and ends its permit. */
 import { onAbort } from "./abort.js";
+import { clock } from "./clock.js";
 import { isLazy, startGenerator } from "./lazy.js";
 import { OuterCall } from "./nesting/outer_call.js";
 import { endPermit, OwnPermit } from "./own_permit.js";
@@ -39,7 +40,7 @@ async function call<T>(
   const timed = permit instanceof SessionPermit ? permit : undefined;
   let outcome: SessionPermit["outcome"] | "goes on" = "failed";
   try {
-    if (timed !== undefined) timed.timedFrom ??= process.hrtime.bigint();
+    if (timed !== undefined) timed.timedFrom ??= clock.nanos();
     permit.start();
     const result = await fn(permit);
     if (isLazy(result)) {

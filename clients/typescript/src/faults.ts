@@ -6,6 +6,7 @@
  * back to that node without having been served, and gets a fault again, the fault is confirmed, and
  * callers get it. No call runs unthrottled while a fault is known.
  */
+import { clock } from "./clock.js";
 import { ThrottleError, type ThrottleErrorCode } from "./errors.js";
 
 /** After this time, a session shows that its node is sound, even if all its requests still wait. */
@@ -52,7 +53,7 @@ export class NodeFaults {
 
   /** A node accepted a session. */
   onAccepted(): void {
-    this.#acceptedAt = performance.now();
+    this.#acceptedAt = clock.now();
   }
 
   /** A node answered a request. */
@@ -87,6 +88,6 @@ export class NodeFaults {
   }
 
   get #isSettled(): boolean {
-    return this.#acceptedAt !== undefined && performance.now() - this.#acceptedAt >= SETTLED_MS;
+    return this.#acceptedAt !== undefined && clock.now() - this.#acceptedAt >= SETTLED_MS;
   }
 }

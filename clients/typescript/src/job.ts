@@ -7,9 +7,9 @@
  * Must not: know a framework. Only `dismissDeferral` is part of the public API.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import { setImmediate } from "node:timers/promises";
 
 import { onAbort } from "./abort.js";
+import { clock, nextTurn } from "./clock.js";
 import type { AcquireOptions, AnyConnection, TryOptions } from "./connection.js";
 import { ClosedError, InvalidRequestError, UnavailableError } from "./errors.js";
 import { OwnHold, type Hold } from "./hold.js";
@@ -146,7 +146,7 @@ export class Job<P = unknown> {
    * back, because a timer or a pool that it has started may serve the whole process.
    */
   get isInCharge(): boolean {
-    return this.#isRunning || (this.#isHandedBack && performance.now() < this.#refusesUntil);
+    return this.#isRunning || (this.#isHandedBack && clock.now() < this.#refusesUntil);
   }
 
   get scoping(): ParsedJobScoping | undefined {
@@ -348,7 +348,7 @@ export class Job<P = unknown> {
 
   /** Returns the error for a call after the end of all calls, and records it. */
   #refuse(): unknown {
-    if (this.#refusal === undefined || performance.now() >= this.#refusesUntil) return undefined;
+    if (this.#refusal === undefined || clock.now() >= this.#refusesUntil) return undefined;
     const error = this.#refusal();
     this.#interruptions.addAbort(error);
     return error;
@@ -356,7 +356,7 @@ export class Job<P = unknown> {
 
   #endCalls(reason: unknown, refusal: () => unknown): void {
     this.#refusal = refusal;
-    this.#refusesUntil = performance.now() + ECHO_MS;
+    this.#refusesUntil = clock.now() + ECHO_MS;
     this.#endWaits(reason);
   }
 
@@ -409,7 +409,7 @@ export class Job<P = unknown> {
 
 /** Fails a request without a node. A loop that retries it must not starve the event loop. */
 async function failSoon(error: unknown, { signal }: ParsedRequest): Promise<never> {
-  await setImmediate();
+  await nextTurn();
   signal?.throwIfAborted();
   throw error;
 }

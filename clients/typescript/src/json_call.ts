@@ -1,16 +1,6 @@
-import { request as requestHttp } from "node:http";
-import { request as requestHttps } from "node:https";
-
-import { detached } from "./context.js";
-import { splitScheme, type Identity } from "./credentials.js";
-import {
-  CHECK_ADDRESS,
-  faultOfConnection,
-  NodeFault,
-  PROTOCOL_ERROR,
-  UNAVAILABLE_HTTP_STATUSES,
-} from "./faults.js";
-import { startAnswerTimer } from "./timers.js";
+import type { Identity } from "./credentials.js";
+import { CHECK_ADDRESS, NodeFault, PROTOCOL_ERROR, UNAVAILABLE_HTTP_STATUSES } from "./faults.js";
+import { callHttp } from "./http_call.js";
 
 /** The answer to a call of the HTTP API. */
 export interface JsonAnswer {
@@ -39,46 +29,6 @@ export async function callJson(
     throw new NodeFault(`the server sent HTTP status ${status} without JSON; ${CHECK_ADDRESS}`);
   }
   return { status, body: parsed };
-}
-
-/** Makes a call, and returns any answer. Rejects if there is none within `withinMs`. */
-export async function callHttp(
-  node: string,
-  identity: Identity,
-  method: string,
-  path: string,
-  body: unknown,
-  withinMs: number,
-): Promise<{ status: number; text: string }> {
-  return await new Promise<{ status: number; text: string }>((resolve, reject) => {
-    const { scheme, authority } = splitScheme(node);
-    const options = {
-      method,
-      headers: { "content-type": "application/json", ...identity.headers },
-    };
-    const url = `${scheme}://${authority}${path}`;
-    // The socket stays open for the next call.
-    const request = detached(() =>
-      scheme === "https"
-        ? requestHttps(url, { ...options, ...identity.tls })
-        : requestHttp(url, options),
-    );
-    const stopTimer = startAnswerTimer(withinMs, () => {
-      request.destroy(new Error(`no answer within ${withinMs} ms`));
-    });
-    request.on("close", stopTimer);
-    request.on("error", (error) => {
-      reject(faultOfConnection(error) ?? error);
-    });
-    request.on("response", (response) => {
-      const chunks: Buffer[] = [];
-      response.on("error", reject).on("data", (chunk: Buffer) => chunks.push(chunk));
-      response.on("end", () => {
-        resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() });
-      });
-    });
-    request.end(body === undefined ? undefined : JSON.stringify(body));
-  });
 }
 
 /** Converts an answer that reports an error. */

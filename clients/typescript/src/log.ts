@@ -4,6 +4,7 @@
  * Promises: the number of messages does not grow with the number of requests or sessions, and an
  * error of the logger does not affect a request.
  */
+import { clock } from "./clock.js";
 import { DEFAULT_NODES, variable } from "./spelling.js";
 
 /** Receives the reports of a client. `console` and the loggers of pino and winston fit. */
@@ -14,7 +15,7 @@ export interface Logger {
   warn(message: string): unknown;
 }
 
-const LONG_WAIT_SECONDS = 10;
+export const LONG_WAIT_SECONDS = 10;
 
 /** Time without a node after which the client warns. The restart of a node takes less. */
 const LOST_AFTER_MS = 5000;
@@ -25,6 +26,7 @@ const QUIET_MS = {
   TURNSTILE_UNREACHABLE: 10_000,
   TURNSTILE_NOT_READY: 60_000,
   TURNSTILE_LONG_WAIT: 60_000,
+  TURNSTILE_NO_PEERS: Infinity,
 };
 
 type Code = keyof typeof QUIET_MS;
@@ -44,13 +46,13 @@ export class ClientLog {
   }
 
   mayWarn(code: Code): boolean {
-    return performance.now() >= (this.#quietUntil.get(code) ?? 0);
+    return clock.now() >= (this.#quietUntil.get(code) ?? 0);
   }
 
   /** Logs a warning if `mayWarn` allows it, and returns whether it did. */
   warn(code: Code, message: string): boolean {
     if (!this.mayWarn(code)) return false;
-    this.#quietUntil.set(code, performance.now() + QUIET_MS[code]);
+    this.#quietUntil.set(code, clock.now() + QUIET_MS[code]);
     if (this.#logger === undefined) process.emitWarning(message, "TurnstileWarning", code);
     else this.#write("warn", message);
     return true;
@@ -61,10 +63,10 @@ export class ClientLog {
   }
 
   /** Reports the longest wait, if it is long. */
-  longWait(name: string, seconds: number, waiting: number): void {
+  longWait(name: string, seconds: number, waiting: number, cause = ""): void {
     if (seconds < LONG_WAIT_SECONDS) return;
     const message = `a call has waited ${Math.round(seconds)} s for ${JSON.stringify(name)}`;
-    this.warn("TURNSTILE_LONG_WAIT", `${message}; waiting: ${waiting}`);
+    this.warn("TURNSTILE_LONG_WAIT", `${message}; waiting: ${waiting}${cause && `; ${cause}`}`);
   }
 
   #write(level: keyof Logger, message: string): void {
@@ -80,7 +82,7 @@ export class NodeLog {
   readonly #log: ClientLog;
   /** The node that has served last, and why it has failed since. */
   #inUse: { readonly node: string; error?: string } | undefined;
-  /** Time of the first failure since a node has served, by `performance.now()`. */
+  /** Time of the first failure since a node has served, by `clock.now()`. */
   #silentSince: number | undefined;
   #hasReportedLoss = false;
 
@@ -91,8 +93,8 @@ export class NodeLog {
   /** A node has failed, or could not be reached. */
   onFailure(node: string, error: string): void {
     if (this.#inUse?.node === node) this.#inUse.error ??= error;
-    this.#silentSince ??= performance.now();
-    if (this.#hasReportedLoss || performance.now() - this.#silentSince < LOST_AFTER_MS) return;
+    this.#silentSince ??= clock.now();
+    if (this.#hasReportedLoss || clock.now() - this.#silentSince < LOST_AFTER_MS) return;
     const message = `no Turnstile node answers; calls wait until one does: ${node}: ${error}`;
     const isDefault = node === DEFAULT_NODES && variable("TURNSTILE_NODES") === undefined;
     const hint = isDefault ? "; TURNSTILE_NODES is not set" : "";

@@ -1,5 +1,4 @@
-import { setTimeout as sleep } from "node:timers/promises";
-
+import { clock, sleep } from "./clock.js";
 import type { Identity } from "./credentials.js";
 import { ThrottleError, throttleError, upgradeNeeded } from "./errors.js";
 import { NodeFaults } from "./faults.js";
@@ -23,7 +22,7 @@ export async function pauseConnection(
   const path = `/v1/connections/${name}/penalize`;
   // Former releases refuse this field, so they never pause the whole connection for a scope.
   const body = { seconds, scope };
-  const until = Date.now() + TRY_FOR_MS;
+  const until = clock.now() + TRY_FOR_MS;
   const faults = new NodeFaults();
   let last: unknown;
   do {
@@ -47,6 +46,6 @@ export async function pauseConnection(
       }
     }
     await sleep(RETRY_DELAY_MS);
-  } while (Date.now() < until);
+  } while (clock.now() < until);
   throw faults.error() ?? noNode("no node has paused the connection", last);
 }

@@ -5,8 +5,10 @@
  * their positions. The session then looks like one whose requests wait for a full limit. `/readyz`
  * tells the two apart, and has the cause and the remedy.
  */
+import { clock } from "./clock.js";
 import type { Identity } from "./credentials.js";
-import { callHttp, parseObject } from "./json_call.js";
+import { callHttp } from "./http_call.js";
+import { parseObject } from "./json_call.js";
 import type { ClientLog } from "./log.js";
 
 /** Time without answers after which a node is asked for the reason. An election takes less. */
@@ -41,7 +43,7 @@ export class ReadinessWatch {
   onWait(): void {
     if (this.#timer !== undefined) return;
     this.#hasAnswer = false;
-    this.#timer = setTimeout(() => void this.#check(), CHECK_MS).unref();
+    this.#timer = clock.setTimeout(() => void this.#check(), CHECK_MS).unref();
   }
 
   /** A node has granted a request, or reported that its limit is full. */
@@ -50,7 +52,7 @@ export class ReadinessWatch {
   }
 
   stop(): void {
-    clearTimeout(this.#timer);
+    clock.clearTimeout(this.#timer);
     this.#timer = undefined;
   }
 

@@ -14,6 +14,8 @@ import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { clock } from "./clock.js";
+
 /** The age at which the file of a dead process is removed. Each heartbeat renews a file. */
 const KEPT_MS = 24 * 3600 * 1000;
 
@@ -47,7 +49,7 @@ export class RunSocket {
 
   /** Calls `report` with the token of each other run that has ended, until it succeeds. */
   async reportEnded(report: (token: string) => Promise<unknown>): Promise<void> {
-    await utimes(this.#path, new Date(), new Date()).catch(ignore);
+    await utimes(this.#path, clock.date() / 1000, clock.date() / 1000).catch(ignore);
     for (const token of this.#others) {
       const path = join(this.#folder, this.#prefix + token);
       if (!(await isRefused(path))) continue;
@@ -76,7 +78,7 @@ export class RunSocket {
       const path = join(this.#folder, name);
       const found = await lstat(path).catch(ignore);
       if (found === undefined || path === this.#path) continue;
-      if (found.mtimeMs < Date.now() - KEPT_MS) await rm(path).catch(ignore);
+      if (found.mtimeMs < clock.date() - KEPT_MS) await rm(path).catch(ignore);
       else if (name.startsWith(this.#prefix)) this.#others.add(name.slice(this.#prefix.length));
     }
   }

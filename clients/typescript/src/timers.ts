@@ -1,3 +1,5 @@
+import { clock } from "./clock.js";
+
 /** The longest delay that `setTimeout` accepts. */
 const MAX_TIMER_MS = 0x7fff_ffff;
 
@@ -12,19 +14,19 @@ const MIN_STEP_MS = 50;
 
 /** Calls `callback` after `nanos`. The returned function stops the timer. */
 export function startTimer(nanos: bigint, callback: () => void): () => void {
-  const until = process.hrtime.bigint() + nanos;
+  const until = clock.nanos() + nanos;
   let timer: NodeJS.Timeout | undefined;
   const sleep = (left: bigint) => {
     const ms = Math.min(Math.ceil(Number(left) / 1e6), MAX_TIMER_MS);
-    timer = setTimeout(() => {
-      const left = until - process.hrtime.bigint();
+    timer = clock.setTimeout(() => {
+      const left = until - clock.nanos();
       if (left > 0n) sleep(left);
       else callback();
     }, ms);
   };
   sleep(nanos);
   return () => {
-    clearTimeout(timer);
+    clock.clearTimeout(timer);
   };
 }
 

@@ -21,7 +21,7 @@ import { OwnerSessions } from "./session/owner_sessions.js";
 import type { SessionPermit } from "./session/session_permit.js";
 import { expandHome, variable } from "./spelling.js";
 import { findBinary } from "./started/binary.js";
-import { addEmbedded, removeEmbedded } from "./started/embedded_nodes.js";
+import { addEmbedded, NO_PEERS, removeEmbedded } from "./started/embedded_nodes.js";
 import { LOCAL, OwnNode } from "./started/started_nodes.js";
 import { Throttler, type NoSlot } from "./throttler.js";
 import { timeouts } from "./timeouts.js";
@@ -140,8 +140,9 @@ export class Turnstile extends Throttler {
    * and the port for peers is 7978.
    *
    * When the client is closed or the process ends, the node hands over its connections. The process
-   * waits for that, also if SIGTERM ends it. Until then, the plain functions use this node, unless
-   * `TURNSTILE_NODES` is set.
+   * waits for that, unless a signal kills it. So the main process of a container needs a listener
+   * for SIGTERM that exits. Until then, the plain functions use this node, unless `TURNSTILE_NODES`
+   * is set. Without peers, the logger gets a warning that other workers do not share the limits.
    *
    * Resolves when the node has joined its cluster. If that takes more than a few seconds, the
    * logger gets a warning with the node's reason. With `wait: false`, it resolves as soon as the
@@ -176,6 +177,8 @@ export class Turnstile extends Throttler {
     };
     const listen = String(flags["listen"] ?? variable("TURNSTILE_LISTEN")).trim();
     const node = await OwnNode.start(options, listen);
+    if (!["peers", "peerListen", "config"].some((name) => hasSetting(settings, name)))
+      options.log.warn("TURNSTILE_NO_PEERS", NO_PEERS);
     const turnstile = new Turnstile({ nodes: [node.name], logger, maxWaiting });
     turnstile.#ownNode = node;
     addEmbedded(node.name);
@@ -327,14 +330,17 @@ export class Turnstile extends Throttler {
 
 /** The settings of an embedded node that neither the caller nor the environment has. */
 function defaults(settings: NodeSettings): NodeSettings {
-  const isSet = (name: string) =>
-    name in settings ||
-    variable(`TURNSTILE_${kebabCase(name).replaceAll("-", "_").toUpperCase()}`) !== undefined;
+  const isSet = (name: string) => hasSetting(settings, name);
   return {
     ...(isSet("data") ? {} : { memory: true }),
     ...(isSet("listen") ? {} : { listen: "127.0.0.1:0" }),
     ...(isSet("peers") && !isSet("peerListen") ? { peerListen: "0.0.0.0:7978" } : {}),
   };
+}
+
+function hasSetting(settings: NodeSettings, name: string): boolean {
+  const inEnvironment = `TURNSTILE_${kebabCase(name).replaceAll("-", "_").toUpperCase()}`;
+  return name in settings || variable(inEnvironment) !== undefined;
 }
 
 function parseMaxWaiting(value: unknown): number {

@@ -16,6 +16,7 @@ import { FakeTurnstile } from "../src/testing/index.js";
 import { client } from "./support/client.js";
 import { LIBRARIES, hourly, pauseOf, startPlatform } from "./support/http_platform.js";
 import { startNode } from "./support/processes.js";
+import "./support/mockable_clock.js";
 
 interface Case {
   name: string;

@@ -12,6 +12,7 @@ import { FakeTurnstile } from "../src/testing/index.js";
 import { client, connection } from "./support/client.js";
 import { LIBRARIES, hourly, redirect, startPlatform } from "./support/http_platform.js";
 import { startNode, until, waitersOf } from "./support/processes.js";
+import "./support/mockable_clock.js";
 
 const http = axios.getAdapter("http");
 const TIMEOUT_MS = 600_000;

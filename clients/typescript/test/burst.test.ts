@@ -10,6 +10,7 @@ import type { PendingAcquire } from "../src/session/pending_acquire.js";
 import type { Burst, BurstResult } from "./support/burst_process.js";
 import { connection } from "./support/client.js";
 import { IS_LONG, grantsOf, start, startNode, type Child } from "./support/processes.js";
+import "./support/mockable_clock.js";
 
 const BURST_PROCESS = fileURLToPath(new URL("./support/burst_process.js", import.meta.url));
 

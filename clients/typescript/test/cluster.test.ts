@@ -32,6 +32,7 @@ import {
   type TestNode,
 } from "./support/processes.js";
 import type { WorkerOptions } from "./support/worker.js";
+import "./support/mockable_clock.js";
 
 const WORKER = fileURLToPath(new URL("./support/worker.js", import.meta.url));
 const NICENESS = [0, 10];

@@ -26,6 +26,7 @@ import {
   startWebServer,
 } from "./support/raw_servers.js";
 import { startScriptedNode, type Respond } from "./support/scripted_node.js";
+import "./support/mockable_clock.js";
 
 type Start = (t: TestContext) => Promise<string>;
 

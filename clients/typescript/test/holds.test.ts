@@ -18,6 +18,7 @@ import {
   startNode,
   until,
 } from "./support/processes.js";
+import "./support/mockable_clock.js";
 
 const INDEX = new URL("../src/index.js", import.meta.url).href;
 

@@ -11,6 +11,7 @@ import { FakeTurnstile } from "../src/testing/index.js";
 import { client, connection } from "./support/client.js";
 import { gate } from "./support/holds.js";
 import { startNode, until } from "./support/processes.js";
+import "./support/mockable_clock.js";
 
 const HOUR = 3600;
 

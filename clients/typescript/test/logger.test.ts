@@ -7,6 +7,7 @@ import { AllocationClient, Turnstile, type Logger } from "../src/index.js";
 import { ClientLog, NodeLog } from "../src/log.js";
 import { connection } from "./support/client.js";
 import { IS_LONG, kill, startNode, until, waitersOf } from "./support/processes.js";
+import "./support/mockable_clock.js";
 
 const credentials = { token: "not-for-any-log" };
 
@@ -37,7 +38,7 @@ test("many long waits are one warning", async (t) => {
   await until("a warning", () => lines.length > 0);
   await turnstile.close();
   await waiters;
-  const line = `warn: a call has waited \\d+ s for "slack/${hourly.connection}"; waiting: ${count}`;
+  const line = `warn: a call has waited \\d+ s for "slack/${hourly.connection}"; waiting: ${count}; the limit .*`;
   assert.match(lines.join("\n"), new RegExp(`^${line}$`));
 });
 

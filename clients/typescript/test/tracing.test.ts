@@ -31,6 +31,7 @@ import { client, connection } from "./support/client.js";
 import { startReceiver, type ReceivedSpan } from "./support/otlp_receiver.js";
 import { impatiently } from "./support/patience.js";
 import { environment, freeAddresses, run, startNode, until } from "./support/processes.js";
+import "./support/mockable_clock.js";
 
 const HOUR = 3600;
 /** The numbers of OTLP. */

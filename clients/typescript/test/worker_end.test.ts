@@ -1,4 +1,4 @@
-/** A worker ends after its embedded node, and otherwise as it would without one. */
+/** A worker ends as it would without its embedded node, and waits for the node if it exits. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
@@ -18,7 +18,8 @@ const CASES: [name: string, status: number | string, output: string[]][] = [
   ["secondSignal", "SIGTERM", ["called"]],
   ["raisedAgainBefore", "SIGTERM", ["cleaned up"]],
   ["raisedAgainAfter", "SIGTERM", ["cleaned up"]],
-  ["raisedByFormerKill", "SIGTERM", []],
+  ["raisedAgainWithoutListeners", "SIGTERM", []],
+  ["exitingListener", 143, ["exit"]],
   ["exitWhileClosing", 3, ["exit"]],
   ["exception", 1, ["exit"]],
   ["thread", 0, ["exit", "exit"]],
@@ -43,7 +44,7 @@ function hasTcpSocket(pid: number): boolean {
 }
 
 for (const [name, status, output] of CASES) {
-  test(`a worker outlasts its node despite a second SIGTERM: ${name}`, async (t) => {
+  test(`a worker and its node end: ${name}`, async (t) => {
     const worker = start(t, process.execPath, [WORKER, name], { env });
     const closed = once(worker, "close");
     const ended = () => worker.exitCode ?? worker.signalCode;
@@ -57,15 +58,16 @@ for (const [name, status, output] of CASES) {
     const node = await until("the node is frozen", () => frozen);
     try {
       await until("the node is told to stop", () => ended() !== null || isToldToStop(node));
-      assert.equal(ended(), null, "the worker has ended before its node");
-      assert.ok(!hasTcpSocket(worker.pid ?? 0), "the node would wait for the worker's session");
-      // Without a listener, it would end a process whose main thread has no node.
-      if (name !== "thread") worker.kill("SIGTERM");
+      assert.equal(ended(), status === "SIGTERM" ? status : null);
+      if (ended() === null)
+        assert.ok(!hasTcpSocket(worker.pid ?? 0), "the node would wait for the worker's session");
     } finally {
       process.kill(node, "SIGCONT");
     }
     await closed;
     // A process that has begun to exit has no memory any more.
+    if (status === "SIGTERM")
+      await until("the node ends", () => !statusOf(node).includes("VmSize"));
     assert.doesNotMatch(statusOf(node), /VmSize/, "the node has outlived the worker");
     assert.deepEqual([ended(), lines], [status, output]);
   });

@@ -2,6 +2,7 @@
 import { finished, Readable } from "node:stream";
 
 import { onAbort } from "../abort.js";
+import { clock } from "../clock.js";
 import type { AnyConnection } from "../connection.js";
 import { bindToCaller } from "../context.js";
 import { DeadlineExceededError } from "../errors.js";
@@ -90,7 +91,7 @@ class AxiosCall {
   /** The shared options, as they were when the inner adapter would have read them. */
   readonly #copies: Config;
   readonly #first: AnyConnection | null;
-  readonly #beganAt = performance.now();
+  readonly #beganAt = clock.now();
   readonly #waits = new AbortController();
   #attempt: Attempt;
   /** Reports that the request on the wire has ended, and whether it was answered. */
@@ -235,7 +236,7 @@ class AxiosCall {
     const timeout = Number(this.#config.timeout);
     if (!(this.#settings.timeoutEndsWait && timeout > 0 && timeout < Infinity)) return undefined;
     // For axios, 0 means no timeout.
-    return Math.max(Math.ceil(this.#beganAt + timeout - performance.now()), 1);
+    return Math.max(Math.ceil(this.#beganAt + timeout - clock.now()), 1);
   }
 
   #timeoutMessage(): string {

@@ -65,7 +65,7 @@ export function holdRedirect(
 function suspendTimeout(request: Redirected, timeoutMs: number): () => void {
   let isResumed = false;
   // The request is still in its constructor, and learns of its `_redirectable` after that.
-  queueMicrotask(() => {
+  void Promise.resolve().then(() => {
     if (!isResumed) clearTimeout(request._redirectable?._timeout ?? undefined);
   });
   return () => {

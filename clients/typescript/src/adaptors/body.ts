@@ -1,6 +1,7 @@
 /** Reads a streamed body without taking it from the caller. */
 import { Readable } from "node:stream";
 
+import { clock } from "../clock.js";
 import { BODY_TIMEOUT_MS } from "./refusal.js";
 
 /** A stream of the web or of Node. */
@@ -21,7 +22,7 @@ export async function readAhead(source: Source, enough: number): Promise<[Uint8A
   const chunks: Uint8Array[] = [];
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<undefined>((resolve) => {
-    timer = setTimeout(resolve, BODY_TIMEOUT_MS, undefined);
+    timer = clock.setTimeout(resolve, BODY_TIMEOUT_MS, undefined);
   });
   for (let size = 0; size < enough;) {
     const read = source.read();
@@ -31,7 +32,7 @@ export async function readAhead(source: Source, enough: number): Promise<[Uint8A
     chunks.push(chunk);
     size += chunk.length;
   }
-  clearTimeout(timer);
+  clock.clearTimeout(timer);
   const read = async () => await (reads.shift() ?? source.read());
   return [Buffer.concat(chunks), { ...source, read }];
 }

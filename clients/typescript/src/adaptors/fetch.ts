@@ -3,6 +3,7 @@ import { parseFunction, parseOptions } from "../request.js";
 import type { Throttler } from "../throttler.js";
 import { fromWebStream, toWebStream } from "./body.js";
 import { FetchRequest } from "./fetch_request.js";
+import { withGlobalFetch, type Fetch } from "./global_fetch.js";
 import {
   Attempt,
   Limit,
@@ -13,13 +14,11 @@ import {
 } from "./limit.js";
 import { either, forwardAbort } from "./signal.js";
 
-type Fetch = typeof globalThis.fetch;
-
 const MAX_STATUS = 599;
 
 /** The options of `throttledFetch`. */
 export interface FetchOptions extends AdaptorOptions {
-  /** Makes the requests. Default: the global `fetch`. */
+  /** Makes the requests. Default: the global `fetch` at the time of each request. */
   fetch?: Fetch | undefined;
 }
 
@@ -39,9 +38,14 @@ export function throttledFetch(
 ): Fetch {
   const fields = typeof options === "function" ? { fetch: options } : options;
   parseOptions(fields, [...OPTIONS, "fetch"]);
-  const send = fields.fetch ?? globalThis.fetch;
-  parseFunction(send);
+  const send = fields.fetch ?? undefined;
+  if (send !== undefined) parseFunction(send);
   const limit = new Limit(throttler, fields);
+  const adapt = (inner: Fetch) => throttling(limit, connection, inner);
+  return send === undefined ? withGlobalFetch(adapt) : adapt(send);
+}
+
+function throttling(limit: Limit, connection: ConnectionOf<string>, send: Fetch): Fetch {
   return async (input, init) => {
     let request = new FetchRequest(input, init, limit.throttlesRedirects);
     const first = connectionFor(connection, request.url);

@@ -4,13 +4,9 @@
  * Programs often read only the status of a response. So the body is read ahead of its caller, and a
  * short one ends its hold as soon as it has arrived.
  */
-import timers from "node:timers/promises";
-
 import { onAbort } from "../abort.js";
+import { nextTurn } from "../clock.js";
 import type { Source } from "./body.js";
-
-/** The real one, because a test may install fake timers later. */
-const nextTurn = timers.setImmediate;
 
 /** Number of unread bytes at which the platform has to wait for the caller. */
 const MAX_AHEAD_BYTES = 1024 * 1024;

@@ -1,6 +1,7 @@
 /** Runs the processor once for a job, and reports to BullMQ how that run has ended. */
 import { DelayedError } from "bullmq";
 
+import { clock } from "../clock.js";
 import { ClosedError, type DeferredError } from "../errors.js";
 import { Job, type Interrupted, type JobOptions } from "../job.js";
 import { Deferral } from "../jobs/deferral.js";
@@ -22,7 +23,7 @@ const DEFAULT_DEFER_AFTER_SECONDS = 2;
 
 /** What the runs of one processor share. */
 export interface ProcessorState {
-  /** When a run first ended because its client was closed, by `performance.now`. */
+  /** When a run first ended because its client was closed, by `clock.now`. */
   closedAt?: number;
 }
 
@@ -45,7 +46,7 @@ export class Run {
   readonly #keepsOrder: boolean;
   #hasBegunCode = false;
   readonly #shared: ProcessorState;
-  readonly #beganAt = performance.now();
+  readonly #beganAt = clock.now();
   readonly #delay: (dueAt: number) => Promise<void>;
 
   constructor(job: QueueJob, data: JobData, options: RunOptions) {
@@ -153,7 +154,7 @@ export class Run {
   /** A client that stays closed is a mistake in the program, which must show as failed jobs. */
   #isShutdown(error: unknown): boolean {
     if (!(error instanceof ClosedError)) return false;
-    this.#shared.closedAt ??= performance.now();
+    this.#shared.closedAt ??= clock.now();
     return this.#beganAt - this.#shared.closedAt < SHUTDOWN_SECONDS * 1000;
   }
 

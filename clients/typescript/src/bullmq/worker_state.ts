@@ -1,4 +1,5 @@
 /** What the jobs of one worker share, and how many of its slots they may occupy while they wait. */
+import { clock } from "../clock.js";
 import type { Job } from "../job.js";
 import { Admission } from "../jobs/admission.js";
 import type { Member } from "../jobs/lane.js";
@@ -39,14 +40,14 @@ export class WorkerState {
   private constructor(worker: QueueWorker) {
     this.#worker = worker;
     worker.once?.("closing", () => {
-      this.#closingAt = performance.now();
+      this.#closingAt = clock.now();
       for (const job of this.jobs) job.reconsider();
     });
   }
 
   /** The longest time for which a job may still wait here. */
   get secondsLeft(): number {
-    return Math.max(CLOSING_SECONDS - (performance.now() - this.#closingAt) / 1000, 0);
+    return Math.max(CLOSING_SECONDS - (clock.now() - this.#closingAt) / 1000, 0);
   }
 
   /** Whether a job may wait briefly. The last slot stays free, unless it is the only one. */

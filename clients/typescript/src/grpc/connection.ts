@@ -14,6 +14,7 @@ import {
 } from "node:http2";
 import type { Socket } from "node:net";
 
+import { clock } from "../clock.js";
 import { splitScheme, type Identity } from "../credentials.js";
 import {
   CHECK_ADDRESS,
@@ -23,8 +24,10 @@ import {
 } from "../faults.js";
 import { timeouts } from "../timeouts.js";
 import { SILENCE_STEPS, startAnswerTimer } from "../timers.js";
+import { unmocked } from "../unmocked.js";
 import { FrameReader, frame } from "./frames.js";
 import { GrpcError, statusIn } from "./status.js";
+import { unused, type Unused } from "./unused.js";
 
 /** Flow-control window of each stream and of the connection. */
 const WINDOW_BYTES = 1024 * 1024;
@@ -58,7 +61,7 @@ export interface StreamListener {
 const connections = new Set<GrpcConnection>();
 
 /** One HTTP/2 connection. The constructor starts to connect. */
-export class GrpcConnection {
+export class GrpcConnection implements Unused {
   /** `host:port`. */
   readonly #authority: string;
   readonly #headers: Record<string, string>;
@@ -72,14 +75,19 @@ export class GrpcConnection {
   #failure: GrpcError | NodeFault | undefined;
 
   /** `address` is `host:port`, or `https://host:port` with TLS. */
-  constructor(address: string, identity: Identity) {
+  constructor(
+    readonly address: string,
+    identity: Identity,
+  ) {
     const { scheme, authority } = splitScheme(address);
     this.#authority = authority;
     this.#headers = identity.headers;
-    this.#session = connect(`${scheme}://${authority}`, {
-      settings: { enablePush: false, initialWindowSize: WINDOW_BYTES },
-      ...(scheme === "https" ? identity.tls : {}),
-    });
+    this.#session = unmocked(() =>
+      connect(`${scheme}://${authority}`, {
+        settings: { enablePush: false, initialWindowSize: WINDOW_BYTES },
+        ...(scheme === "https" ? identity.tls : {}),
+      }),
+    );
     this.#session.on("connect", (_session, socket) => {
       this.#socket = socket;
       this.#session.setLocalWindowSize(WINDOW_BYTES);
@@ -87,7 +95,10 @@ export class GrpcConnection {
     this.#session.on("error", (error: Error) => {
       this.#failure ??= failureOf(error);
     });
-    this.#session.on("close", () => connections.delete(this));
+    this.#session.on("close", () => {
+      connections.delete(this);
+      unused.delete(this);
+    });
     connections.add(this);
     this.#session.unref();
   }
@@ -173,30 +184,35 @@ export class GrpcConnection {
 
   /** Closes the connection if the server is silent while there are streams. */
   #startWatchdog(): void {
+    unused.delete(this);
     this.#session.ref();
     this.#silentIntervals = 0;
     const { answerMs } = timeouts;
-    this.#timer = setInterval(() => {
-      this.#silentIntervals += 1;
-      if (this.#silentIntervals === PING_AFTER_INTERVALS) this.#ping();
-      if (this.#silentIntervals < CLOSE_AFTER_INTERVALS) return;
-      this.#failure ??= GrpcError.unavailable(`no answer within ${answerMs} ms`);
-      this.#session.destroy();
-    }, answerMs / CLOSE_AFTER_INTERVALS).unref();
+    this.#timer = clock
+      .setInterval(() => {
+        this.#silentIntervals += 1;
+        if (this.#silentIntervals === PING_AFTER_INTERVALS) this.#ping();
+        if (this.#silentIntervals < CLOSE_AFTER_INTERVALS) return;
+        this.#failure ??= GrpcError.unavailable(`no answer within ${answerMs} ms`);
+        this.#session.destroy();
+      }, answerMs / CLOSE_AFTER_INTERVALS)
+      .unref();
   }
 
   /** Closes the connection if a stream's heartbeats end. */
   #watchHeartbeats(stream: ClientHttp2Stream): void {
     let missed = 0;
-    const timer = setInterval(() => {
-      missed += 1;
-      if (missed <= MAX_MISSED_HEARTBEATS) return;
-      this.#failure ??= GrpcError.unavailable("the node's heartbeats have ended");
-      this.#session.destroy();
-    }, timeouts.answerMs).unref();
+    const timer = clock
+      .setInterval(() => {
+        missed += 1;
+        if (missed <= MAX_MISSED_HEARTBEATS) return;
+        this.#failure ??= GrpcError.unavailable("the node's heartbeats have ended");
+        this.#session.destroy();
+      }, timeouts.answerMs)
+      .unref();
     stream.on("data", () => (missed = 0));
     stream.once("close", () => {
-      clearInterval(timer);
+      clock.clearInterval(timer);
     });
   }
 
@@ -208,9 +224,10 @@ export class GrpcConnection {
   }
 
   #onIdle(): void {
-    clearInterval(this.#timer);
+    clock.clearInterval(this.#timer);
     this.#session.unref();
     if (this.#isClosing) this.#session.destroy();
+    else if (this.isOpen) unused.add(this);
   }
 
   #ping(): void {

@@ -4,6 +4,7 @@
  * Promises: each end is repeated until a node answers or the lease is over. It keeps the process
  * alive for about `FLUSH_MS`, so that a script which ends by itself frees its places.
  */
+import { clock } from "../clock.js";
 import { FLUSH_MS, type Ending } from "../hold.js";
 import { timeouts } from "../timeouts.js";
 import type { HoldNodes } from "./hold_nodes.js";
@@ -95,7 +96,7 @@ export class Ends {
       if (isOver || now >= end.awaitedUntilMs) end.resolve();
       else isAwaited = true;
     }
-    this.#timer = setTimeout(() => {
+    this.#timer = clock.setTimeout(() => {
       this.#timer = undefined;
       this.#retry(MAX_CALLS);
       this.#send();

@@ -1,3 +1,4 @@
+import { clock } from "../clock.js";
 import { OwnHold, type Ending } from "../hold.js";
 
 /** The part of its lease after which a hold without a renewal is lost. */
@@ -17,7 +18,7 @@ export interface HoldListener {
 
 /** Milliseconds of the monotonic clock by which the ages of grants are measured. */
 export function nowMs(): number {
-  return msOf(process.hrtime.bigint());
+  return msOf(clock.nanos());
 }
 
 export function msOf(nanos: bigint): number {

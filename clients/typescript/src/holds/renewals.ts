@@ -4,6 +4,7 @@
  * Promises: a hold is renewed or lost before its lease ends, even if no call returns.
  * Must not: keep the process alive. The calls that have the holds do that.
  */
+import { clock } from "../clock.js";
 import { RenewalOutcome, type Renewal } from "../gen/turnstile/v1/throttle_pb.js";
 import { parseDuration } from "../session/grant.js";
 import type { HoldNodes } from "./hold_nodes.js";
@@ -52,9 +53,9 @@ export class Renewals {
 
   #wakeBy(atMs: number): void {
     if (atMs >= this.#wakesAtMs) return;
-    clearTimeout(this.#timer);
+    clock.clearTimeout(this.#timer);
     this.#wakesAtMs = atMs;
-    this.#timer = setTimeout(this.#wake, Math.max(Math.ceil(atMs - nowMs()), 1)).unref();
+    this.#timer = clock.setTimeout(this.#wake, Math.max(Math.ceil(atMs - nowMs()), 1)).unref();
   }
 
   readonly #wake = (): void => {

@@ -7,6 +7,7 @@
  *
  * Promises: the first job of an origin is always admitted, and so are jobs that do not wait long.
  */
+import { clock } from "../clock.js";
 
 /** A shorter wait between two calls does not hold up other jobs noticeably. */
 const LONG_WAIT_MS = 1000;
@@ -19,7 +20,7 @@ const MAX_ROUTES = 1000;
 /** One admitted job. */
 export interface Occupant {
   readonly origin: string;
-  /** The lane of its waiting call, and since when a later call waits, by `performance.now`. */
+  /** The lane of its waiting call, and since when a later call waits, by `clock.now`. */
   wait?: { readonly lane: string; readonly since: number } | undefined;
 }
 
@@ -40,7 +41,7 @@ export class Admission {
 
   /** Returns the bottleneck of an origin if its jobs have half of the slots that others leave. */
   obstacleOf(origin: string): string | undefined {
-    const [all, now] = [[...this.#occupants], performance.now()];
+    const [all, now] = [[...this.#occupants], clock.now()];
     const siblings = all.filter((it) => it.origin === origin);
     const stalled = siblings.find(({ wait }) => wait && now - wait.since > LONG_WAIT_MS);
     const lane = stalled?.wait?.lane ?? this.#bottleneckOf(origin, now);
@@ -58,7 +59,7 @@ export class Admission {
   }
 
   endWait(occupant: Occupant): void {
-    const [{ origin, wait }, now] = [occupant, performance.now()];
+    const [{ origin, wait }, now] = [occupant, clock.now()];
     occupant.wait = undefined;
     if (wait === undefined || now - wait.since <= LONG_WAIT_MS) return;
     // Half of the slots for twice the time lose no more work than the wait itself.

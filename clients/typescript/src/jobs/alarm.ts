@@ -1,4 +1,5 @@
 import { onAbort } from "../abort.js";
+import { clock } from "../clock.js";
 
 /** The longest delay that `setTimeout` accepts. It is also less than the longest wait. */
 export const MAX_TIMER_MS = 0x7fff_ffff;
@@ -13,14 +14,14 @@ export class Alarm {
     this.#wake?.();
   };
 
-  /** Sleeps until `at`, by `performance.now`. */
+  /** Sleeps until `at`, by `clock.now`. */
   async wait(at: number): Promise<void> {
     if (this.signal?.aborted === true) return;
-    const ms = Math.min(Math.max(Math.ceil(at - performance.now()), 0), MAX_TIMER_MS);
-    const timer = setTimeout(this.ring, ms);
+    const ms = Math.min(Math.max(Math.ceil(at - clock.now()), 0), MAX_TIMER_MS);
+    const timer = clock.setTimeout(this.ring, ms);
     const unwatch = this.signal && onAbort(this.signal, this.ring);
     await new Promise<void>((resolve) => (this.#wake = resolve));
-    clearTimeout(timer);
+    clock.clearTimeout(timer);
     unwatch?.();
   }
 }

@@ -1,4 +1,5 @@
 /** The errors after which a job runs again later, and the search for them in other errors. */
+import { clock } from "../clock.js";
 import {
   BoundReachedError,
   DeferredError,
@@ -25,7 +26,7 @@ export class Deferral {
   private constructor(
     /** The error of the request. */
     readonly error: ThrottleError,
-    /** When the job should run again, by `performance.now`. It is slightly before its turn. */
+    /** When the job should run again, by `clock.now`. It is slightly before its turn. */
     private readonly dueAt: number,
     /** When it should look again, if that is earlier. Not set if the node has no looks. */
     private readonly lookAt: number | undefined,
@@ -47,7 +48,7 @@ export class Deferral {
       error instanceof DeferredError
         ? estimate - Math.min(EARLY_SECONDS, deferAfterSeconds / 2)
         : blindSeconds(estimate);
-    const now = performance.now();
+    const now = clock.now();
     const lookAfter = error instanceof DeferredError ? error.lookAfterSeconds : undefined;
     const lookAt = lookAfter === undefined ? undefined : now + lookAfter * 1000;
     return new Deferral(
@@ -61,7 +62,7 @@ export class Deferral {
   /** Returns a deferral that no node has made. */
   static blind(message: string): Deferral {
     const error = throttleError(message, { code: "RESOURCE_EXHAUSTED", reason: "NOT_NOW" });
-    return new Deferral(error, performance.now() + blindSeconds(0) * 1000, undefined, undefined);
+    return new Deferral(error, clock.now() + blindSeconds(0) * 1000, undefined, undefined);
   }
 
   /** Returns the deferral that `error` is, or that has caused it. */
@@ -98,7 +99,7 @@ function blindSeconds(estimate: number): number {
 }
 
 function secondsUntil(at: number): number {
-  return Math.max(at - performance.now(), 0) / 1000;
+  return Math.max(at - clock.now(), 0) / 1000;
 }
 
 /** Returns an error and its causes. The clients of platforms wrap the errors of their `fetch`. */

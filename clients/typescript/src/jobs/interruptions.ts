@@ -2,6 +2,7 @@
  * The record of what Turnstile has imposed on one run of a job. The job's code can catch the error
  * of an interruption, but the record stays, so the run cannot end as a success.
  */
+import { clock } from "../clock.js";
 import { causesOf, type Deferral } from "./deferral.js";
 
 /** For this long after an interruption, further calls fail. Code that retries forever then ends. */
@@ -64,7 +65,7 @@ export class Interruptions<P> {
     const { deferral, at = 0 } = this.#open.get(key) ?? {};
     if (deferral === undefined) return undefined;
     this.#wasEchoed = true;
-    if (performance.now() - at >= ECHO_MS) {
+    if (clock.now() - at >= ECHO_MS) {
       this.#wasOutlasted = true;
       return undefined;
     }
@@ -102,6 +103,6 @@ export class Interruptions<P> {
 
   #add(key: string, error: unknown, deferral: Deferral | undefined): void {
     if (this.#open.has(key)) return;
-    this.#open.set(key, { error, deferral, progress: this.#progress?.(), at: performance.now() });
+    this.#open.set(key, { error, deferral, progress: this.#progress?.(), at: clock.now() });
   }
 }

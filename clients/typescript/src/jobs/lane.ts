@@ -10,6 +10,7 @@
  */
 import { createHash } from "node:crypto";
 
+import { clock } from "../clock.js";
 import type { Permit } from "../permit.js";
 import type { ParsedRequest } from "../request.js";
 
@@ -31,7 +32,7 @@ export class Member {
   waits = 0;
   /** Whether a limit allows only one concurrent call, so that the order of the calls matters. */
   isSerial = false;
-  /** When its last call began, by `performance.now`, and what that has cost. */
+  /** When its last call began, by `clock.now`, and what that has cost. */
   calledAt = 0;
   cost = "";
 
@@ -57,7 +58,7 @@ export interface Offer {
   readonly cost: string;
   /** Another client may belong to another cluster. */
   readonly client: object;
-  /** When it is used or given back at the latest, by `performance.now`. */
+  /** When it is used or given back at the latest, by `clock.now`. */
   readonly until: number;
   /** It is `due` if the jobs before it have no use for it. They may still take it then. */
   state: "kept" | "due" | "taken";
@@ -91,7 +92,7 @@ export class Lane {
     if (member.waits++ > 0) return;
     this.waiting += 1;
     if (!member.hasBegun) return;
-    const sample = performance.now() - member.calledAt;
+    const sample = clock.now() - member.calledAt;
     const usual = this.#cycleMs ?? sample;
     this.#cycleMs = usual + (sample - usual) * SAMPLE_WEIGHT;
   }
@@ -106,7 +107,7 @@ export class Lane {
       member.rank = this.#ranks++;
       this.begun += 1;
     }
-    member.calledAt = performance.now();
+    member.calledAt = clock.now();
     member.cost = costOf(request);
   }
 
@@ -138,7 +139,7 @@ export class Lane {
   /** Takes the newest grant that a later job has for the same cost. */
   take(member: Member, request: ParsedRequest, client: object): Permit | undefined {
     if (this.#offers.length === 0) return undefined;
-    const [cost, now] = [costOf(request), performance.now()];
+    const [cost, now] = [costOf(request), clock.now()];
     const offer = this.#offers
       .filter((it) => suits(it, { member, cost, client }) && it.until > now)
       .at(-1);
@@ -153,7 +154,7 @@ export class Lane {
   #release(): void {
     const kept = this.#offers.filter((offer) => offer.state === "kept");
     if (kept.length === 0) return;
-    const [now, cycleMs] = [performance.now(), this.#cycleMs ?? Infinity];
+    const [now, cycleMs] = [clock.now(), this.#cycleMs ?? Infinity];
     const calling = [...this.members].filter(
       (it) => it.hasBegun && now - it.calledAt < 2 * cycleMs + JITTER_MS,
     );

@@ -3,6 +3,7 @@
  *
  * Must not: record an interruption, or know a framework.
  */
+import { clock } from "../clock.js";
 import type { AcquireOptions } from "../connection.js";
 import { DeferredError } from "../errors.js";
 import { allLimits, type ParsedRequest } from "../request.js";
@@ -164,7 +165,7 @@ export class Standing {
       ? (this.#occupant ??= admission?.enter(lane.id))
       : undefined;
     if (occupant !== undefined) {
-      occupant.wait = { lane: lane.id, since: this.calls > 0 ? performance.now() : Infinity };
+      occupant.wait = { lane: lane.id, since: this.calls > 0 ? clock.now() : Infinity };
       if (!member.hasBegun && lane.id !== occupant.origin) remember();
     }
     return {
@@ -219,9 +220,9 @@ export class Standing {
     const seconds = isCrowded() ? 0 : patience();
     if (error.retryAfterSeconds <= seconds + TOLERANCE_SECONDS) {
       // The job waits before its code runs, which could take a lock that the admitted jobs need.
-      const [alarm, until] = [new Alarm(signal), performance.now() + ADMISSION_MS];
-      while (isCrowded() && performance.now() < until && !signal.aborted)
-        await alarm.wait(performance.now() + ADMISSION_CHECK_MS);
+      const [alarm, until] = [new Alarm(signal), clock.now() + ADMISSION_MS];
+      while (isCrowded() && clock.now() < until && !signal.aborted)
+        await alarm.wait(clock.now() + ADMISSION_CHECK_MS);
       if (!isCrowded()) {
         this.#occupant = admission?.enter(origin);
         return undefined;

@@ -13,6 +13,7 @@
  */
 import { randomUUID } from "node:crypto";
 
+import { clock } from "../clock.js";
 import { nanosOf, secondsOf } from "../duration.js";
 import { DeferredError, UnavailableError } from "../errors.js";
 import type { Permit } from "../permit.js";
@@ -76,8 +77,8 @@ export class Wait {
   #isHeldBack = false;
   readonly #request: ParsedRequest;
   readonly #options: WaitOptions;
-  readonly #beganAt = performance.now();
-  /** When the call goes on whatever other jobs do, by `performance.now`. */
+  readonly #beganAt = clock.now();
+  /** When the call goes on whatever other jobs do, by `clock.now`. */
   readonly #forceAt: number;
   #ticket: string | undefined;
   /** The end of its patience, which does not begin anew with a further request. */
@@ -133,7 +134,7 @@ export class Wait {
 
   /** The time since the call began to wait. */
   get seconds(): number {
-    return (performance.now() - this.#beganAt) / 1000;
+    return (clock.now() - this.#beganAt) / 1000;
   }
 
   get #needsTicket(): boolean {
@@ -141,7 +142,7 @@ export class Wait {
   }
 
   get #secondsToStay(): number {
-    return Math.max(this.#staysUntil - performance.now(), 0) / 1000;
+    return Math.max(this.#staysUntil - clock.now(), 0) / 1000;
   }
 
   /** A node remembers the grant of a chosen id, so no other call may use that. */
@@ -154,7 +155,7 @@ export class Wait {
     begin: (permit: Permit) => T,
   ): Promise<{ started: Awaited<T> } | { permit: Permit } | undefined> {
     const { member, sender } = this.#options;
-    const [needsTicket, request, sentAt] = [this.#needsTicket, this.#next(), performance.now()];
+    const [needsTicket, request, sentAt] = [this.#needsTicket, this.#next(), clock.now()];
     const answer: { permit?: Permit; hasStarted?: true } = {};
     const recall = this.reconsider.bind(this);
     const taker = { member, cost: costOf(request), client: sender.client, recall };
@@ -167,7 +168,7 @@ export class Wait {
     try {
       const started = await sender.send(request, (permit) => {
         onAnswer();
-        if (!this.#goesOnAtOnce(permit, performance.now() - sentAt)) {
+        if (!this.#goesOnAtOnce(permit, clock.now() - sentAt)) {
           answer.permit = permit;
           return undefined;
         }
@@ -199,7 +200,7 @@ export class Wait {
     this.#isHeldBack = patience !== undefined && holdsBack();
     const seconds = this.#isHeldBack || this.#needsTicket ? 0 : patience?.();
     this.patience = seconds && Math.min(seconds, this.#secondsToStay);
-    this.#staysUntil = performance.now() + (this.patience ?? Infinity) * 1000;
+    this.#staysUntil = clock.now() + (this.patience ?? Infinity) * 1000;
     if (this.patience !== 0) room.stay(member);
     const waited = this.#requests++ === 0 ? 0n : nanosOf(this.seconds);
     const left = (nanos: bigint | undefined) => nanos && (nanos > waited ? nanos - waited : 1n);
@@ -223,7 +224,7 @@ export class Wait {
 
   #goesOnAtOnce(permit: Permit, waitedMs: number): boolean {
     const { member, seat } = this.#options;
-    if (performance.now() >= this.#forceAt) {
+    if (clock.now() >= this.#forceAt) {
       seat?.force();
       return true;
     }
@@ -248,7 +249,7 @@ export class Wait {
   async #keep(permit: Permit): Promise<"seated" | "taken" | "no seat" | "unwanted"> {
     const { member, seat, sender } = this.#options;
     if (this.#isTooLate()) return "unwanted";
-    const until = Math.min(performance.now() + this.#keptMs(permit), this.#forceAt);
+    const until = Math.min(clock.now() + this.#keptMs(permit), this.#forceAt);
     const alarm = new Alarm(this.#request.signal);
     const [cost, onChange] = [costOf(this.#request), alarm.ring];
     const offer = this.#isShareable(permit)
@@ -259,8 +260,8 @@ export class Wait {
       for (;;) {
         if (offer?.state === "taken") return "taken";
         if (this.#request.signal?.aborted === true) return "unwanted";
-        const isOver = performance.now() >= until;
-        if (performance.now() >= this.#forceAt) seat?.force();
+        const isOver = clock.now() >= until;
+        if (clock.now() >= this.#forceAt) seat?.force();
         if (isOver || offer?.state !== "kept") {
           if (seat === undefined || seat.tryTake()) return "seated";
           if (isOver || seat.isScarce) return "no seat";
@@ -289,7 +290,7 @@ export class Wait {
     const alarm = new Alarm(this.#request.signal);
     const cancelRequest = seat.request(alarm.ring);
     this.#options.room.stay(this.#options.member);
-    const until = performance.now() + (patience?.() ?? Infinity) * 1000 + ROUND_TRIP_MS;
+    const until = clock.now() + (patience?.() ?? Infinity) * 1000 + ROUND_TRIP_MS;
     if (!seat.tryTake()) {
       seat.missGrant();
       await alarm.wait(Math.min(until, this.#forceAt));
@@ -306,7 +307,7 @@ export class Wait {
     // A deferral needs no commit, so it overtakes the grant of a parallel call that begins the job.
     const alarm = new Alarm(this.#request.signal);
     while (calls() === 0 && hasOpenCall() && alarm.signal?.aborted !== true)
-      await alarm.wait(performance.now() + ROUND_TRIP_MS);
+      await alarm.wait(clock.now() + ROUND_TRIP_MS);
     if (calls() === 0 && (this.#isHeldBack || !member.isSerial)) return false;
     this.#staysUntil = Infinity;
     const needed = Math.max(this.patience ?? Infinity, deferral.retryAfterSeconds + this.seconds);

@@ -4,16 +4,12 @@
  * Promises: a call that its outer call does not provably wait for fails only after a whole lease.
  * A call that is granted promptly causes no request to a node, and at most 8 are in flight.
  */
-import timers from "node:timers";
-
+import { clock } from "../clock.js";
 import { detached } from "../context.js";
 import type { ParsedRequest } from "../request.js";
 import { Deadlocks, type Enclosed, type FullLimit } from "./deadlock.js";
 import { nestedCall, NestedWait, type WaitingRequest } from "./nested_wait.js";
 import type { OuterCall, Places } from "./outer_call.js";
-
-/** The real ones, because a test may install fake timers later. */
-const { setTimeout, clearTimeout } = timers;
 
 const FIRST_DELAY_MS = 20;
 const MAX_DELAY_MS = 1000;
@@ -119,7 +115,7 @@ export class NestedWaits {
     group.stuckSinceMs = undefined;
     group.awaitedBy = new Set();
     if (group.waits.size > 0) return;
-    clearTimeout(group.timer);
+    clock.clearTimeout(group.timer);
     this.#groups.delete(group.key);
     this.#deadlocks.remove(group);
     this.#due.delete(group);
@@ -130,7 +126,7 @@ export class NestedWaits {
       this.#due.add(group);
       if (this.#inFlight < MAX_IN_FLIGHT) void this.#reviewDue();
     };
-    group.timer = detached(() => setTimeout(review, group.delayMs));
+    group.timer = detached(() => clock.setTimeout(review, group.delayMs));
     // Only the first reviews keep the process alive. With a fake client, nothing else would.
     if (group.delayMs === MAX_DELAY_MS) group.timer.unref();
     group.delayMs = Math.min(group.delayMs * 2, MAX_DELAY_MS);

@@ -1,3 +1,4 @@
+import { clock } from "../clock.js";
 import { Heap } from "./heap.js";
 import { isInboxEmpty } from "./inbox.js";
 import { byTurn, type PendingAcquire } from "./pending_acquire.js";
@@ -44,7 +45,7 @@ export class AcquireSender {
     this.#queues.set(key, queue);
     queue.push({ pending, send });
     if (!wasEmpty || this.#timer !== undefined) return;
-    process.nextTick(() => {
+    clock.nextTick(() => {
       if (this.#timer === undefined) this.#sendBatch();
     });
   }
@@ -56,7 +57,7 @@ export class AcquireSender {
       if (queue.size === 0) this.#queues.delete(key);
     }
     if (this.#queues.size > 0) return;
-    clearTimeout(this.#timer);
+    clock.clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#inFlight = 0;
   }
@@ -77,7 +78,7 @@ export class AcquireSender {
   }
 
   #continue(): void {
-    clearTimeout(this.#timer);
+    clock.clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#sendBatch();
   }
@@ -109,9 +110,9 @@ export class AcquireSender {
         if (send(pending)) sent += 1;
     }
     this.#inFlight += sent;
-    const timer = setTimeout(() => {
+    const timer = clock.setTimeout(() => {
       // If the process was paused, the answers may have arrived without being read.
-      setImmediate(() => {
+      clock.setImmediate(() => {
         if (this.#timer !== timer) return;
         if (!isInboxEmpty()) {
           timer.refresh();

@@ -6,6 +6,7 @@
  * Promises: the acquires of a lane leave in their order. One backlog does not block other lanes,
  * and running calls do not block any lane.
  */
+import { clock } from "../clock.js";
 import { detached } from "../context.js";
 import { Heap } from "./heap.js";
 import { byTurn, type PendingAcquire } from "./pending_acquire.js";
@@ -207,7 +208,7 @@ export class Admission {
     // The refill is deferred, because the same signal may be about to abort the parked calls.
     if (this.#dirty.size === 0) {
       detached(() => {
-        process.nextTick(this.#refill);
+        clock.nextTick(this.#refill);
       });
     }
     this.#dirty.add(lane);

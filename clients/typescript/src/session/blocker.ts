@@ -15,7 +15,7 @@ const COUNTED: Partial<Record<Dimension, string>> = {
 };
 
 const ORIGINS: Partial<Record<LimitOrigin, string>> = {
-  [LimitOrigin.OTHER_CALLER]: ", declared by another caller,",
+  [LimitOrigin.OTHER_CALLER]: ", declared by an earlier run or another caller,",
   [LimitOrigin.OPERATOR]: ", set by an operator,",
 };
 

@@ -9,6 +9,7 @@
  * A turn can also be slow because the program computes something else. Turns that start no calls
  * measure that background work, so that a busy worker does not start only one call in each turn.
  */
+import { clock } from "../clock.js";
 
 /** Handles one message. Returns a function that starts the granted call, if there is one. */
 export type MessageHandler = () => (() => void) | undefined;
@@ -43,24 +44,24 @@ export function enqueue(handle: MessageHandler): void {
   queue.push(handle);
   if (maxStarts > 0) return;
   maxStarts = 1;
-  setImmediate(takeTurn);
+  clock.setImmediate(takeTurn);
 }
 
 /** Runs work of this package, so that its time is not attributed to the calls. */
 export function asOwnWork<T>(work: () => T): T {
-  const beganMs = performance.now();
+  const beganMs = clock.now();
   try {
     return work();
   } finally {
-    ownMs += performance.now() - beganMs;
+    ownMs += clock.now() - beganMs;
   }
 }
 
 function takeTurn(): void {
-  const beganMs = performance.now();
+  const beganMs = clock.now();
   ownMs = 0;
   let started = 0;
-  while (next < queue.length && started < maxStarts && performance.now() - beganMs < budgetMs()) {
+  while (next < queue.length && started < maxStarts && clock.now() - beganMs < budgetMs()) {
     const handle = queue[next];
     next += 1;
     const start = handle === undefined ? undefined : asOwnWork(handle);
@@ -74,8 +75,8 @@ function takeTurn(): void {
     maxStarts = 0;
     return;
   }
-  setImmediate(() => {
-    const turnMs = performance.now() - beganMs - ownMs;
+  clock.setImmediate(() => {
+    const turnMs = clock.now() - beganMs - ownMs;
     const proceed = () => {
       const callsMs = Math.max(turnMs - backgroundMs, Number.EPSILON);
       const affordable = Math.floor((started * budgetMs()) / callsMs);
@@ -95,9 +96,9 @@ function budgetMs(): number {
 }
 
 function measureBackground(probes: number, atMostMs: number, then: () => void): void {
-  const beganMs = performance.now();
-  setImmediate(() => {
-    const shortestMs = Math.min(atMostMs, performance.now() - beganMs);
+  const beganMs = clock.now();
+  clock.setImmediate(() => {
+    const shortestMs = Math.min(atMostMs, clock.now() - beganMs);
     backgroundMs = shortestMs > TURN_MS ? shortestMs : 0;
     if (backgroundMs > 0 && probes > 1) measureBackground(probes - 1, shortestMs, then);
     else then();

@@ -1,5 +1,4 @@
-import { setTimeout as sleep } from "node:timers/promises";
-
+import { clock, sleep } from "../clock.js";
 import { detached } from "../context.js";
 import { ClosedError, UnavailableError } from "../errors.js";
 import { NodeFault, NodeFaults } from "../faults.js";
@@ -50,7 +49,7 @@ export class NodeCalls {
   }
 
   async #retry<T>(call: (node: NodeChannel, withinMs: number) => Promise<T>): Promise<T> {
-    const until = Date.now() + RETRY_FOR_MS;
+    const until = clock.now() + RETRY_FOR_MS;
     const faults = new NodeFaults();
     for (;;) {
       if (this.#isClosed) throw new ClosedError();
@@ -63,7 +62,7 @@ export class NodeCalls {
         const error = thrown instanceof NodeFault ? thrown : errorOfCall(thrown);
         const isLost = error.code === "UNAVAILABLE" || error.code === "DEADLINE_EXCEEDED";
         if (!isLost && !(error instanceof NodeFault)) throw error;
-        if (faults.onFailure(node?.address ?? "", error) || Date.now() >= until) {
+        if (faults.onFailure(node?.address ?? "", error) || clock.now() >= until) {
           throw faults.error() ?? noNode(`no node answered within ${RETRY_FOR_MS} ms`, error);
         }
         const isCurrent = node === undefined || this.#nodes.current() === node;

@@ -25,6 +25,7 @@ import {
   type StreamListener,
 } from "../grpc/connection.js";
 import { GrpcError, STATUS_NAMES } from "../grpc/status.js";
+import { closeUnused } from "../grpc/unused.js";
 import type { Report } from "../observation.js";
 import type { ConnectionKey } from "../request.js";
 import { decode } from "./decode.js";
@@ -45,6 +46,8 @@ export class NodeChannel {
   /** Opens a session. If the client `canFailOver`, a node that has lost its cluster ends it. */
   session(canFailOver: boolean, listener: StreamListener): GrpcStream {
     const headers = { "turnstile-failover": String(canFailOver), [HEARTBEATS_HEADER]: "true" };
+    // Only once, or two clients would take turns in closing each other's connections.
+    if (this.#connection === undefined) closeUnused(this.address);
     return this.#connect().stream(`${SERVICE}/Session`, listener, headers);
   }
 

@@ -5,6 +5,7 @@
  * the session has ended. The process can exit when no request waits.
  * Must not: interpret requests.
  */
+import { clock } from "../clock.js";
 import { NodeFault } from "../faults.js";
 import type { GrpcStream } from "../grpc/connection.js";
 import { timeouts } from "../timeouts.js";
@@ -90,19 +91,21 @@ export class NodeLink {
 
   /** Opens a session unless there is one, because a request waits. */
   connect(): void {
-    clearTimeout(this.#idleTimer);
+    clock.clearTimeout(this.#idleTimer);
     if (this.#state.is === "idle") this.#open();
   }
 
   /** Ends the session soon unless `connect` is called, because no request waits. */
   disconnectWhenIdle(): void {
-    clearTimeout(this.#idleTimer);
+    clock.clearTimeout(this.#idleTimer);
     // The timer need not keep the process alive: the open stream does.
-    this.#idleTimer = setTimeout(() => {
-      if (this.#listener.isTiming) this.disconnectWhenIdle();
-      // A node that does not accept the session must count as failed, or it would be used again.
-      else if (this.#state.is !== "opening") this.#disconnect();
-    }, IDLE_TIMEOUT_MS).unref();
+    this.#idleTimer = clock
+      .setTimeout(() => {
+        if (this.#listener.isTiming) this.disconnectWhenIdle();
+        // A node that does not accept the session must count as failed, or it would be used again.
+        else if (this.#state.is !== "opening") this.#disconnect();
+      }, IDLE_TIMEOUT_MS)
+      .unref();
   }
 
   /** Sends a message, encoded just before it leaves. Drops it if no session is open. */
@@ -131,7 +134,7 @@ export class NodeLink {
       if (this.#listener.isWaiting) this.#open();
       else this.#state = { is: "idle" };
     };
-    this.#state = { is: "pausing", timer: setTimeout(next, delayMs) };
+    this.#state = { is: "pausing", timer: clock.setTimeout(next, delayMs) };
     this.#listener.lost(state.is === "open");
     this.#listener.nodeFailed(isFaultConfirmed);
     if (!this.#listener.isWaiting) this.#disconnect();
@@ -216,9 +219,9 @@ export class NodeLink {
 
   #endSession(): void {
     this.#session += 1;
-    clearTimeout(this.#idleTimer);
+    clock.clearTimeout(this.#idleTimer);
     const state = this.#state;
     if (state.is === "opening") state.stopTimer();
-    if (state.is === "pausing") clearTimeout(state.timer);
+    if (state.is === "pausing") clock.clearTimeout(state.timer);
   }
 }

@@ -1,5 +1,6 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 
+import { clock } from "../clock.js";
 import { FRAME_HEADER_BYTES, writeFrameHeader } from "../grpc/frames.js";
 import { asOwnWork } from "./inbox.js";
 import { writeStamp, type WriteMessage } from "./session_codec.js";
@@ -18,7 +19,7 @@ export class Outbox {
   push(write: WriteMessage): void {
     this.#queue.push(write);
     if (this.#queue.length > 1) return;
-    process.nextTick(() => {
+    clock.nextTick(() => {
       this.flush();
     });
   }
@@ -39,7 +40,7 @@ export class Outbox {
 
 /** Encodes messages. The first one has the timestamp, from which the node counts a grant's age. */
 function framesOf(queue: readonly WriteMessage[]): Buffer {
-  const now = process.hrtime.bigint();
+  const now = clock.nanos();
   const writer = new BinaryWriter();
   const messages = queue.map((write, index) => {
     if (index === 0) writeStamp(writer, now);

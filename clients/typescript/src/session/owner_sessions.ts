@@ -1,12 +1,15 @@
+import { clock } from "../clock.js";
 import type { Identity } from "../credentials.js";
 import type { Hold } from "../hold.js";
 import { HoldNodes } from "../holds/hold_nodes.js";
 import { Holds } from "../holds/holds.js";
-import type { ClientLog } from "../log.js";
+import { LONG_WAIT_SECONDS, type ClientLog } from "../log.js";
 import { ReadinessWatch } from "../readiness.js";
 import type { ParsedRequest } from "../request.js";
 import { knownAddress } from "../started/started_nodes.js";
+import { timeouts } from "../timeouts.js";
 import { AcquireSender } from "./acquire_sender.js";
+import { describeWait } from "./remedies.js";
 import { SessionClient, type SessionContext } from "./session_client.js";
 import { UnconfirmedSends } from "./unconfirmed_sends.js";
 
@@ -60,7 +63,7 @@ export class OwnerSessions {
         isWaiting: () => [...this.#all].some((session) => session.isWaiting),
         log,
         onCheck: () => {
-          if (log.mayWarn("TURNSTILE_LONG_WAIT")) this.#reportLongestWait();
+          if (log.mayWarn("TURNSTILE_LONG_WAIT")) void this.#reportLongestWait();
         },
       }),
       holds: new Holds(new HoldNodes(addresses, identity, () => this.#first.address)),
@@ -102,13 +105,22 @@ export class OwnerSessions {
     await Promise.all([...sessions, this.#context.holds.close()]);
   }
 
-  #reportLongestWait(): void {
-    const waiting = [...this.#all].flatMap((it) => (it.isOpen ? [...it.waiting] : []));
+  async #reportLongestWait(): Promise<void> {
+    const open = [...this.#all].filter((session) => session.isOpen);
+    const waiting = open.flatMap((session) =>
+      [...session.waiting].map((call) => ({ session, call })),
+    );
     if (waiting.length === 0) return;
-    const oldest = waiting.reduce((one, other) => (other.beganAt < one.beganAt ? other : one));
-    const seconds = Number(process.hrtime.bigint() - oldest.beganAt) / 1e9;
-    oldest.listener.asCaller?.(() => {
-      this.#context.log.longWait(nameOf(oldest.request), seconds, waiting.length);
+    const { session, call } = waiting.reduce((one, other) =>
+      other.call.beganAt < one.call.beganAt ? other : one,
+    );
+    const seconds = Number(clock.nanos() - call.beganAt) / 1e9;
+    if (seconds < LONG_WAIT_SECONDS) return;
+    const answer = await session.explain(call, timeouts.answerMs)?.catch(() => undefined);
+    const name = nameOf(call.request);
+    const cause = answer && describeWait(answer, name, session.address);
+    call.listener.asCaller?.(() => {
+      this.#context.log.longWait(name, seconds, waiting.length, cause);
     });
   }
 
@@ -127,7 +139,7 @@ export class OwnerSessions {
     if (this.#context.addresses.length === 1 || this.#first.isClosed) return;
     if (this.#owners.size >= MAX_OWNERS) this.#owners.clear();
     this.#owners.set(nameOf(request), owner);
-    const now = performance.now();
+    const now = clock.now();
     if (now - this.#countedSince > 1000) {
       this.#countedSince = now;
       this.#detours = 0;

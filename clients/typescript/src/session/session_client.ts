@@ -7,6 +7,7 @@
  */
 import { randomUUID } from "node:crypto";
 
+import { clock } from "../clock.js";
 import type { Identity } from "../credentials.js";
 import { ClosedError, throttleError, upgradeNeeded, type ThrottleError } from "../errors.js";
 import { NodeFault } from "../faults.js";
@@ -73,7 +74,7 @@ export class SessionClient implements LinkListener {
   readonly #unanswered = new UnansweredAttempts();
   readonly #admission = new Admission({
     send: (pending) => {
-      pending.parkedNanos = process.hrtime.bigint() - pending.queuedAt;
+      pending.parkedNanos = clock.nanos() - pending.queuedAt;
       this.#write(pending);
     },
     detach: (permit) => {
@@ -123,7 +124,7 @@ export class SessionClient implements LinkListener {
     }
     const { maxWaiting, countWaiting } = this.#context;
     if (countWaiting() >= maxWaiting) throw tooManyWaiting(maxWaiting);
-    const beganAt = process.hrtime.bigint();
+    const beganAt = clock.nanos();
     const pending: PendingAcquire = {
       request,
       mode,
@@ -262,7 +263,7 @@ export class SessionClient implements LinkListener {
     this.#ended.clear();
     this.#stamps.stop();
     this.#context.sender.drop(this.#send);
-    const now = process.hrtime.bigint();
+    const now = clock.nanos();
     for (const pending of this.#pending.values()) {
       pending.isSent = false;
       pending.isDelayed = false;
@@ -431,7 +432,7 @@ export class SessionClient implements LinkListener {
       pending.listener.failed(upgradeNeeded());
       return undefined;
     }
-    if (isExpired(grant, process.hrtime.bigint())) {
+    if (isExpired(grant, clock.nanos())) {
       this.#requeue(pending, grant.deliveryBound);
       // After a failover, the request reaches an owner that does not know this grant.
       if (grant.lease) this.#context.holds.endUnused(grant.token, grant.lease);

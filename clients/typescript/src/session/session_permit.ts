@@ -1,3 +1,4 @@
+import { clock } from "../clock.js";
 import type { Usage } from "../connection.js";
 import { withOrderAliases } from "../deprecated.js";
 import { secondsOf } from "../duration.js";
@@ -68,7 +69,7 @@ export class SessionPermit extends OwnPermit implements Permit {
   }
 
   get startWithinSeconds(): number {
-    const left = timeToStart(this.grant, process.hrtime.bigint());
+    const left = timeToStart(this.grant, clock.nanos());
     if (left === undefined) return Infinity;
     return left > 0n ? secondsOf(left) : 0;
   }
@@ -105,8 +106,8 @@ export class SessionPermit extends OwnPermit implements Permit {
   abandon(): void {
     if (!this.isHeld) return;
     // The end reports that the call has started, so it waits for the latest possible start.
-    const leftNanos = timeToStart(this.grant, process.hrtime.bigint()) ?? 0n;
-    setTimeout(() => this.finish(), Math.max(Number(leftNanos) / 1e6, 0)).unref();
+    const leftNanos = timeToStart(this.grant, clock.nanos()) ?? 0n;
+    clock.setTimeout(() => this.finish(), Math.max(Number(leftNanos) / 1e6, 0)).unref();
   }
 
   protected override report(report: Report): void {

@@ -1,3 +1,4 @@
+import { clock } from "../clock.js";
 import type { PendingAcquire } from "./pending_acquire.js";
 
 /** Longest interval between two timestamps. */
@@ -35,18 +36,17 @@ export class StampTimer {
   }
 
   stop(): void {
-    clearInterval(this.#timer);
+    clock.clearInterval(this.#timer);
     this.#intervalMs = Infinity;
   }
 
   #start(intervalMs: number): void {
-    clearInterval(this.#timer);
+    clock.clearInterval(this.#timer);
     this.#intervalMs = intervalMs;
-    this.#scannedAtMs = performance.now();
-    this.#timer = setInterval(() => {
+    this.#scannedAtMs = clock.now();
+    this.#timer = clock.setInterval(() => {
       this.#send();
-      if (performance.now() - this.#scannedAtMs > RESCAN_AFTER_MS)
-        this.#start(this.#findInterval());
+      if (clock.now() - this.#scannedAtMs > RESCAN_AFTER_MS) this.#start(this.#findInterval());
     }, intervalMs);
   }
 

@@ -1,3 +1,4 @@
+import { clock } from "../clock.js";
 import { detached } from "../context.js";
 import { ageAt } from "./grant.js";
 import type { StartedCall } from "./session_codec.js";
@@ -40,7 +41,7 @@ export class StartReports {
   /** Whether a call is running whose duration can still shorten its guard. */
   get isTiming(): boolean {
     if (this.#started.size > 0) return true;
-    const now = process.hrtime.bigint();
+    const now = clock.nanos();
     for (const [{ timedFrom, usefulWithin }, { timer }] of this.#unreported) {
       if (timer !== undefined) return true;
       if (timedFrom !== undefined && now - timedFrom < usefulWithin) return true;
@@ -56,7 +57,7 @@ export class StartReports {
     this.#started.add(permit);
     if (this.#started.size > 1) return;
     detached(() =>
-      setImmediate(() => {
+      clock.setImmediate(() => {
         this.#measureAges();
       }),
     );
@@ -65,7 +66,7 @@ export class StartReports {
   /** Removes a call that has ended. Returns its report, or `undefined` if that was sent before. */
   end(permit: SessionPermit): StartedCall | undefined {
     if (permit.isStartReported) return undefined;
-    const now = process.hrtime.bigint();
+    const now = clock.nanos();
     const age = this.#remove(permit) ?? ageAt(permit.grant, now);
     return { id: permit.id, age, duration: durationOf(permit, now) };
   }
@@ -73,7 +74,7 @@ export class StartReports {
   /** Removes a call that goes on. Returns its report, if it has started and is not reported. */
   interrupt(permit: SessionPermit): StartedCall | undefined {
     const age = this.#started.delete(permit)
-      ? ageAt(permit.grant, process.hrtime.bigint())
+      ? ageAt(permit.grant, clock.nanos())
       : this.#remove(permit);
     return age === undefined ? undefined : running(permit, age);
   }
@@ -87,12 +88,12 @@ export class StartReports {
   /** Drops all calls, because the session has ended. */
   clear(): void {
     this.#started.clear();
-    for (const { timer } of this.#unreported.values()) clearTimeout(timer);
+    for (const { timer } of this.#unreported.values()) clock.clearTimeout(timer);
     this.#unreported.clear();
   }
 
   #measureAges(): void {
-    const now = process.hrtime.bigint();
+    const now = clock.nanos();
     const calls: StartedCall[] = [];
     for (const permit of this.#started) {
       if (!permit.isHeld) continue;
@@ -117,7 +118,7 @@ export class StartReports {
       permit.isStartReported = true;
       this.#report([running(permit, age)]);
     };
-    const timer = setTimeout(report, Math.max(0, Number(afterNanos / 1_000_000n)));
+    const timer = clock.setTimeout(report, Math.max(0, Number(afterNanos / 1_000_000n)));
     this.#unreported.set(permit, { age, timer });
   }
 
@@ -126,7 +127,7 @@ export class StartReports {
     const unreported = this.#unreported.get(permit);
     if (unreported === undefined) return undefined;
     this.#unreported.delete(permit);
-    clearTimeout(unreported.timer);
+    clock.clearTimeout(unreported.timer);
     return unreported.age;
   }
 

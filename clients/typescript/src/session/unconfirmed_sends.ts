@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from "node:timers/promises";
+import { clock } from "../clock.js";
 
 /** Messages that were sent to nodes and that the nodes have not confirmed yet. */
 export class UnconfirmedSends {
@@ -15,9 +15,9 @@ export class UnconfirmedSends {
 
   /** Resolves when all promises have settled, or after `withinMs`. */
   async settled(withinMs: number): Promise<void> {
-    const settled = new AbortController();
-    const timeout = sleep(withinMs, undefined, { signal: settled.signal }).catch(() => undefined);
+    let timer: NodeJS.Timeout | undefined;
+    const timeout = new Promise((resolve) => (timer = clock.setTimeout(resolve, withinMs)));
     await Promise.race([Promise.allSettled(this.#sends), timeout]);
-    settled.abort();
+    clock.clearTimeout(timer);
   }
 }

@@ -1,9 +1,8 @@
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
 
-import { requireOfBundle } from "../bundled.js";
+import { resolveAtRunTime } from "../bundled.js";
 import { variable } from "../spelling.js";
-import packaged from "./packaged_binary.cjs";
 
 const HOW_TO_INSTALL =
   "To install it, get Rust from https://rustup.rs and run " +
@@ -26,7 +25,7 @@ const NOT_ON_WINDOWS =
 export function findBinary(name = variable("TURNSTILE_BIN")): string {
   if (process.platform === "win32") throw new Error(NOT_ON_WINDOWS);
   if (name === undefined) {
-    const binary = packaged.packagedBinary(requireOfBundle());
+    const binary = resolveAtRunTime(`@turnstile/${process.platform}-${process.arch}/bin/turnstile`);
     if (binary !== undefined) return binary;
     name = "turnstile";
   }

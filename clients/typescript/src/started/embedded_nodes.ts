@@ -8,6 +8,10 @@ export interface Follower {
   nodeClosing(): Promise<void>;
 }
 
+export const NO_PEERS =
+  "the embedded node has no peers, so each worker that starts one has limits of its own; to " +
+  "share the limits, set peers, or use Turnstile.local() on one machine";
+
 /** Oldest first. */
 let names: readonly string[] = [];
 

@@ -1,8 +1,9 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { Socket } from "node:net";
+import type { Socket } from "node:net";
 import { createInterface } from "node:readline";
 
+import { clock } from "../clock.js";
 import { detached } from "../context.js";
 import type { ClientLog } from "../log.js";
 import { STOP_TIMEOUT_MS, stopBeforeEnd } from "./process_end.js";
@@ -55,7 +56,8 @@ async function start(options: NodeProcessOptions): Promise<NodeProcess> {
     child.unref();
     child.stdout?.resume();
     child.stderr?.resume();
-    for (const stream of child.stdio) if (stream instanceof Socket) stream.unref();
+    // In Bun, the pipes are no sockets, but those that are read have the same method.
+    for (const stream of child.stdio) (stream as Partial<Socket> | null)?.unref?.();
     return {
       address,
       pid: child.pid ?? 0,
@@ -83,7 +85,7 @@ async function readyAddress(
   try {
     return await new Promise<string>((resolve, reject) => {
       if (timeoutSeconds !== undefined) {
-        timer = setTimeout(() => {
+        timer = clock.setTimeout(() => {
           reject(new Error(`the node did not serve within ${timeoutSeconds} s: ${log.trim()}`));
         }, timeoutSeconds * 1000);
       }
@@ -109,7 +111,7 @@ async function readyAddress(
       });
     });
   } finally {
-    clearTimeout(timer);
+    clock.clearTimeout(timer);
     lines.close();
   }
 }
@@ -133,7 +135,7 @@ async function stop(child: ChildProcess): Promise<void> {
   const ended = once(child, "exit");
   child.ref();
   child.kill("SIGTERM");
-  const timer = setTimeout(() => child.kill("SIGKILL"), STOP_TIMEOUT_MS);
+  const timer = clock.setTimeout(() => child.kill("SIGKILL"), STOP_TIMEOUT_MS);
   await ended;
-  clearTimeout(timer);
+  clock.clearTimeout(timer);
 }

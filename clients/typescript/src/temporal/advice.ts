@@ -1,4 +1,5 @@
 /** The warnings that name an option which the user could change. Each is emitted once. */
+import { clock } from "../clock.js";
 import { CauseKind, type Cause, type RateLimit } from "../gen/turnstile/v1/throttle_pb.js";
 import type { CauseWatcher } from "../jobs/blocker.js";
 import { DEFAULT_NICENESS } from "./niceness.js";
@@ -19,8 +20,8 @@ export class ReserveWatcher implements CauseWatcher {
   #dueAt = 0;
 
   isDue(): boolean {
-    if (warned.has(RESERVE) || performance.now() < this.#dueAt) return false;
-    this.#dueAt = performance.now() + EXPLAIN_INTERVAL_MS;
+    if (warned.has(RESERVE) || clock.now() < this.#dueAt) return false;
+    this.#dueAt = clock.now() + EXPLAIN_INTERVAL_MS;
     return true;
   }
 

@@ -8,6 +8,7 @@ import {
 } from "@temporalio/common";
 
 import { onAbort } from "../abort.js";
+import { clock } from "../clock.js";
 import type { ThrottleError } from "../errors.js";
 import { Job, type Interrupted } from "../job.js";
 import { MAX_TIMER_MS } from "../jobs/alarm.js";
@@ -157,7 +158,7 @@ export class Attempt {
     ];
     return () => {
       removeCallback();
-      timers.forEach(clearTimeout);
+      timers.forEach(clock.clearTimeout);
     };
   }
 
@@ -167,7 +168,7 @@ export class Attempt {
   }
 
   #deferAfterSeconds(job: Job, member: Member): number | undefined {
-    const now = performance.now();
+    const now = clock.now();
     if (this.#mustLeaveWorker) return BRIEF_WAIT_SECONDS;
     if (job.mustWait) return undefined;
     if (this.#savesAttempts) return now + ROUND_TRIP_MS < this.#patience.lastAt ? undefined : 0;
@@ -181,7 +182,7 @@ export class Attempt {
   #holdsBack(job: Job, member: Member): boolean {
     // A call that cleans up is served.
     if (!this.#yields || job.calls > 0 || this.#cancellation.signal.aborted) return false;
-    const now = performance.now();
+    const now = clock.now();
     const waitedMs = now - (this.#waitBeganAt ?? now);
     if (this.#savesAttempts || job.mustWait || waitedMs < ROUND_TRIP_MS) return false;
     const hasNoSeat = this.#seat?.hasMissedGrant === true;
@@ -214,27 +215,24 @@ export class Attempt {
 
   #noteDuration(): void {
     if (this.#firstCallAt === undefined) return;
-    const ms = Math.max(
-      performance.now() - this.#firstCallAt,
-      this.#usualDurationMs * DURATION_DECAY,
-    );
+    const ms = Math.max(clock.now() - this.#firstCallAt, this.#usualDurationMs * DURATION_DECAY);
     this.#worker.durationsMs.set(this.#context.info.activityType, ms);
   }
 
   #begin(): void {
-    this.#firstCallAt ??= performance.now();
+    this.#firstCallAt ??= clock.now();
     if (!this.#yields) return;
     this.#seat?.keep();
     this.#unwatchWait?.();
   }
 
   #beginWait({ lane }: Member): void {
-    this.#waitBeganAt = performance.now();
+    this.#waitBeganAt = clock.now();
     this.#heartbeats.start();
     if (this.#seat === undefined) return;
     if (!this.#yields) {
-      const timer = setTimeout(this.#warnOfKeptSlot.bind(this), NOTABLE_WAIT_MS);
-      this.#unwatchWait = clearTimeout.bind(undefined, timer);
+      const timer = clock.setTimeout(this.#warnOfKeptSlot.bind(this), NOTABLE_WAIT_MS);
+      this.#unwatchWait = clock.clearTimeout.bind(undefined, timer);
       return;
     }
     this.#seat.beginWait(lane);
@@ -256,7 +254,7 @@ export class Attempt {
   }
 
   #endWait(): void {
-    const waitedMs = performance.now() - (this.#waitBeganAt ?? Infinity);
+    const waitedMs = clock.now() - (this.#waitBeganAt ?? Infinity);
     this.#stopWaiting();
     if (this.#yields) this.#seat?.endWait();
     if (waitedMs >= ROUND_TRIP_MS) this.#heartbeats.renew();
@@ -319,8 +317,8 @@ function labelOf(info: ActivityContext["info"]): string {
   return `${activityType} in ${workflowType}/${workflowId}`;
 }
 
-/** `at` is by `performance.now`. */
+/** `at` is by `clock.now`. */
 function timerAt(at: number, callback: () => void): NodeJS.Timeout | undefined {
-  const ms = at - performance.now();
-  return ms > MAX_TIMER_MS ? undefined : setTimeout(callback, Math.max(ms, 0));
+  const ms = at - clock.now();
+  return ms > MAX_TIMER_MS ? undefined : clock.setTimeout(callback, Math.max(ms, 0));
 }

@@ -6,6 +6,7 @@
  *
  * Promises: at most one request a second finds a running workflow.
  */
+import { clock } from "../clock.js";
 import type { ActivityContext } from "./heartbeats.js";
 
 const INTERVAL_MS = 1000;
@@ -36,7 +37,7 @@ export class ClosedWorkflows {
 
   #checkLater(): void {
     this.#isChecking = true;
-    setTimeout(() => void this.#check(), INTERVAL_MS).unref();
+    clock.setTimeout(() => void this.#check(), INTERVAL_MS).unref();
   }
 
   async #check(): Promise<void> {

@@ -10,6 +10,7 @@
 import type { Payload, PayloadConverter } from "@temporalio/common";
 import type { ActivityInterceptorsFactory } from "@temporalio/worker";
 
+import { clock } from "../clock.js";
 import type { Rollback } from "../job.js";
 import type { Handover } from "../jobs/handover.js";
 
@@ -46,7 +47,7 @@ export class Heartbeats {
   #details: unknown;
   /** Whether the server has older details than the activity has reported. */
   #isBehind = false;
-  #sentAt = performance.now();
+  #sentAt = clock.now();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(context: ActivityContext, converter: PayloadConverter, maxIntervalMs: number) {
@@ -92,14 +93,14 @@ export class Heartbeats {
       this.#beat();
       this.start();
     };
-    this.#timer = setTimeout(
+    this.#timer = clock.setTimeout(
       tick,
-      Math.max(this.#sentAt + this.#intervalMs - performance.now(), 0),
+      Math.max(this.#sentAt + this.#intervalMs - clock.now(), 0),
     );
   }
 
   stop(): void {
-    clearTimeout(this.#timer);
+    clock.clearTimeout(this.#timer);
   }
 
   /** Gives the code after a wait the whole heartbeat time-out. */
@@ -132,7 +133,7 @@ export class Heartbeats {
     const rollback = this.rollback();
     const details = rollback === undefined ? this.#details : rollback.progress;
     this.#isBehind = details !== this.#details;
-    this.#sentAt = performance.now();
+    this.#sentAt = clock.now();
     this.#send(details);
   }
 

@@ -4,6 +4,7 @@ import { defaultPayloadConverter, type PayloadConverter } from "@temporalio/comm
 import type { TunerHolder, WorkerOptions, WorkerPlugin } from "@temporalio/worker";
 
 import { requireOfBundle } from "../bundled.js";
+import { clock } from "../clock.js";
 import { WaitingRoom } from "../jobs/waiting_room.js";
 import { parseOptions } from "../request.js";
 import { boolean, optional } from "../values.js";
@@ -248,8 +249,8 @@ function followWorker(state: WorkerState, minor: number): WorkerPlugin {
       state.graceMs = () => {
         // The SDK has no event for the beginning of a shutdown.
         if (worker.getState() !== "RUNNING")
-          endsAt = Math.min(endsAt, performance.now() + shutdownGraceTimeMs);
-        return endsAt - performance.now();
+          endsAt = Math.min(endsAt, clock.now() + shutdownGraceTimeMs);
+        return endsAt - clock.now();
       };
       state.converter = loadedDataConverter.payloadConverter;
       state.codecs = {

@@ -1,4 +1,5 @@
 /** Decides from the options of an activity how long its calls may wait in the worker. */
+import { clock } from "../clock.js";
 import type { ActivityContext } from "./heartbeats.js";
 
 export const DEFERRED_TYPE = "TurnstileDeferred";
@@ -11,7 +12,7 @@ const LAST_MS = 1000;
 const LAST_SHARE = 0.1;
 
 export class Patience {
-  /** When the attempt times out, by `performance.now`. */
+  /** When the attempt times out, by `clock.now`. */
   readonly endsAt: number;
   /** How many attempts could follow a deferral. None if the SDK does not report the policy. */
   readonly attemptsLeft: number;
@@ -22,11 +23,11 @@ export class Patience {
 
   constructor(info: ActivityContext["info"], isEager: boolean) {
     const { retryPolicy = isEager ? {} : undefined, heartbeatTimeoutMs = 0 } = info;
-    const ageMs = Math.max(Date.now() - info.scheduledTimestampMs, 0);
+    const ageMs = Math.max(clock.date() - info.scheduledTimestampMs, 0);
     const totalMs = orInfinity(info.scheduleToCloseTimeoutMs) - ageMs;
     this.#timeoutMs = orInfinity(info.startToCloseTimeoutMs);
     this.#hasTimeForRetry = this.#timeoutMs < totalMs;
-    this.endsAt = performance.now() + Math.min(this.#timeoutMs, totalMs);
+    this.endsAt = clock.now() + Math.min(this.#timeoutMs, totalMs);
     const isFinal = !retryPolicy || retryPolicy.nonRetryableErrorTypes?.includes(DEFERRED_TYPE);
     const attempts = isFinal ? 0 : orInfinity(retryPolicy.maximumAttempts ?? 0);
     this.attemptsLeft = Math.max(attempts - info.attempt, 0);

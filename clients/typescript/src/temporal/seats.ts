@@ -5,6 +5,7 @@
  * Promises: an activity that has made a call never waits for its worker. Seats go by niceness, and
  * a backlog takes only half of the seats that other lanes leave.
  */
+import { clock } from "../clock.js";
 import type { Lane } from "../jobs/lane.js";
 import { ROUND_TRIP_MS, type Seat } from "../jobs/wait.js";
 import type { ActivitySlots } from "./slots.js";
@@ -60,7 +61,7 @@ export class Seats {
 
   /** Begins the time of a stall anew. */
   watch(ms = EVICTION_MS): void {
-    clearTimeout(this.#stall);
+    clock.clearTimeout(this.#stall);
     if (this.queue.length === 0) return;
     const onStall = () => {
       const stuck = this.queue.filter((it) => it.group.stalled === 0);
@@ -71,7 +72,7 @@ export class Seats {
       if (ms >= STALL_MS && evictable.length === 0) stuck[0]?.keep();
       this.watch(stuck.length === 0 ? ms : 2 * ms);
     };
-    this.#stall = setTimeout(onStall, ms).unref();
+    this.#stall = clock.setTimeout(onStall, ms).unref();
   }
 }
 
@@ -121,7 +122,7 @@ export class ActivitySeat implements Seat {
   /** How long the first activity of its lane has waited for a seat without a grant. */
   get queueMs(): number {
     const first = this.#seats.queue.find((it) => it.group === this.group && it.hasMissedGrant);
-    return first === undefined ? 0 : performance.now() - (first.#missedAt ?? 0);
+    return first === undefined ? 0 : clock.now() - (first.#missedAt ?? 0);
   }
 
   beginWait(lane: Lane): void {
@@ -132,7 +133,7 @@ export class ActivitySeat implements Seat {
   }
 
   endWait(): void {
-    clearTimeout(this.#lendTimer);
+    clock.clearTimeout(this.#lendTimer);
     this.#set({ isWaiting: false, isLent: false, isRequeued: false });
     if (this.#state.isSeated) this.#seats.watch();
     if (!this.#isKept) this.#seats.serve();
@@ -173,7 +174,7 @@ export class ActivitySeat implements Seat {
   }
 
   missGrant(): void {
-    this.#missedAt ??= performance.now();
+    this.#missedAt ??= clock.now();
     this.#misses += 1;
   }
 
@@ -184,7 +185,7 @@ export class ActivitySeat implements Seat {
 
   end(): void {
     if (this.#state.isSeated) this.#seats.watch();
-    clearTimeout(this.#lendTimer);
+    clock.clearTimeout(this.#lendTimer);
     this.#set({ isWaiting: false, isLent: false, isSeated: false, isRequeued: false });
     this.#hasEnded = true;
     this.#seats.slots.usage.present -= 1;
@@ -202,11 +203,11 @@ export class ActivitySeat implements Seat {
       this.#set({ isLent: true, ...(givesUpSeat && { isSeated: false, isRequeued: true }) });
       this.#seats.serve();
     };
-    clearTimeout(this.#lendTimer);
+    clock.clearTimeout(this.#lendTimer);
     const last = this.#misses > 0 ? this.#seats.queue.at(-1) : undefined;
     const outranks = last !== undefined && last.#niceness > this.#niceness;
     const ms = outranks ? Infinity : ROUND_TRIP_MS * 2 ** this.#misses;
-    this.#lendTimer = setTimeout(lend, Math.min(ms, MAX_KEPT_MS));
+    this.#lendTimer = clock.setTimeout(lend, Math.min(ms, MAX_KEPT_MS));
   }
 
   #leaveQueue(): void {

@@ -2,6 +2,7 @@
 import { isDate } from "node:util/types";
 
 import { onAbort } from "../abort.js";
+import { clock } from "../clock.js";
 import { detached } from "../context.js";
 import { withOrderAliases } from "../deprecated.js";
 import { nanosOf, secondsOf } from "../duration.js";
@@ -30,9 +31,6 @@ import { FakeHolds } from "./holds.js";
 import { Line } from "./line.js";
 import { FakePermit, type FakePermitEffects } from "./permit.js";
 import { byPlace, FakeTickets, type Place } from "./tickets.js";
-
-/** The real `setImmediate`, because a test may install fake timers later. */
-const nextTurn = setImmediate;
 
 /** The time to retry of a request that has found no place. The end of a hold is not known. */
 const PLACE_RETRY_NANOS = 1_000_000_000n;
@@ -589,8 +587,8 @@ function deferred(ticket: string, retryAfterSeconds: number, scope: string | und
 /** Resolves when all code that can run now has run. */
 async function settled(): Promise<void> {
   await new Promise<void>((resolve) => {
-    nextTurn(() => {
-      nextTurn(resolve);
+    clock.setImmediate(() => {
+      clock.setImmediate(resolve);
     });
   });
 }

@@ -4,6 +4,7 @@
  * Promises: at most one `Explain` for each wait, and at most 8 in flight.
  * Must not: delay or fail a request.
  */
+import { clock } from "../clock.js";
 import type { Cause } from "../gen/turnstile/v1/throttle_pb.js";
 import type { WaitSpan } from "./wait_span.js";
 
@@ -27,7 +28,7 @@ export function lookUpCause(span: Pick<WaitSpan, "explain">, explain: Explain): 
     const answer = explain(TIMEOUT_MS);
     if (answer === undefined) {
       delayMs = Math.min(delayMs * 2, MAX_DELAY_MS);
-      timer = setTimeout(lookUp, delayMs).unref();
+      timer = clock.setTimeout(lookUp, delayMs).unref();
       return;
     }
     inFlight += 1;
@@ -38,8 +39,8 @@ export function lookUpCause(span: Pick<WaitSpan, "explain">, explain: Explain): 
         if (cause !== undefined) span.explain(cause);
       });
   };
-  let timer = setTimeout(lookUp, delayMs).unref();
+  let timer = clock.setTimeout(lookUp, delayMs).unref();
   return () => {
-    clearTimeout(timer);
+    clock.clearTimeout(timer);
   };
 }

@@ -8,6 +8,7 @@
 import type * as OpenTelemetry from "@opentelemetry/api";
 
 import { requireOfBundle } from "../bundled.js";
+import { clock } from "../clock.js";
 import { currentCaller } from "../context.js";
 import { ClosedError, ThrottleError, UnavailableError } from "../errors.js";
 import { CauseKind, type Cause } from "../gen/turnstile/v1/throttle_pb.js";
@@ -80,7 +81,7 @@ export class WaitSpan {
 
   /** Calls `start`, and ends the span with a grant. */
   granted<T>(start: () => T): T {
-    const at = performance.now();
+    const at = clock.now();
     try {
       return start();
     } finally {

@@ -3,6 +3,7 @@ import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { useRealTimeouts } from "./patience.js";
+import "./mockable_clock.js";
 
 const MAX_SIMULATED_MS = 30_000;
 

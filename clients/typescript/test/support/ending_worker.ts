@@ -95,13 +95,19 @@ const cases: Record<string, () => Promise<unknown>> = {
     freeze();
     await signalled();
   },
-  async raisedByFormerKill() {
-    const kill = process.kill.bind(process);
-    const handled = once(process, "SIGTERM");
+  async raisedAgainWithoutListeners() {
+    process.once("SIGTERM", () => {
+      if (process.listenerCount("SIGTERM") === 0) terminate();
+    });
     await start();
     freeze();
-    await signalled(handled);
-    kill(process.pid, "SIGTERM");
+    await signalled();
+  },
+  async exitingListener() {
+    process.on("SIGTERM", () => process.exit(143));
+    await start();
+    freeze();
+    await signalled();
   },
   async exitWhileClosing() {
     const client = await start();
