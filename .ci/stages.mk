@@ -64,7 +64,7 @@ kubernetes: deploy
 	$(TEST) $(SUITE) smoke-kubernetes
 
 integrations: kubernetes
-	$(TEST) $(SUITE) smoke-platforms smoke-page smoke-sdks smoke-packages test-jobs
+	$(TEST) $(SUITE) smoke-platforms smoke-page smoke-sdks smoke-packages test-frameworks test-jobs
 
 python: integrations
 	$(TEST) $(SUITE) smoke-python

@@ -1,7 +1,7 @@
 ##@ Tests of the clients
 
 .PHONY: test-clients
-test-clients: test-clients-python test-clients-typescript test-same-result test-conformance test-connectors-worker test-jobs test-backlogs lint-scripts test-harness test-sdks test-platforms test-holders test-packages lint-page test-page ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
+test-clients: test-clients-python test-clients-typescript test-same-result test-conformance test-connectors-worker test-jobs test-backlogs lint-scripts test-harness test-sdks test-frameworks test-platforms test-holders test-packages lint-page test-page ## Test the clients in other languages with a binary that is built (TURNSTILE_BIN=target/debug/turnstile)
 
 .PHONY: test-celery-rabbitmq
 test-celery-rabbitmq: test-clients-binary clients/python/.venv/installed $(RABBITMQ) ## Test deferred Celery tasks with RabbitMQ on loopback (needs micromamba)

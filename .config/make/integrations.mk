@@ -18,6 +18,10 @@ test-harness: clients/python/.venv/installed
 test-sdks: test-clients-binary sdks ## Test the gateway with the real clients of platforms (TURNSTILE_TEST_LONG=1)
 	cd tests/sdks && $(PYTEST) $(call side_by_side,4)
 
+.PHONY: test-frameworks
+test-frameworks: test-clients-binary clients/python/.venv/installed typescript-client tests/frameworks/node_modules/installed ## Test the clients in Jest, Vitest, pytest and SDKs (TURNSTILE_TEST_LONG=1 adds Next.js and Bun)
+	cd tests/frameworks && $(PYTEST) -n 4 -k "$(ONLY)"
+
 PAGE_TESTS = TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node $(TYPESCRIPT)/build/test/support/run.js
 
 .PHONY: test-page

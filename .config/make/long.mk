@@ -11,7 +11,7 @@ LONG_FORMS := test-large model sim limits progress days mutants failover chaos f
 .PHONY: test-large
 test-large: binary
 	TURNSTILE_TEST_LONG=1 $(MAKE) --keep-going CI_TESTS= test-untimed test-slow instructions \
-		test-clients-python test-clients-typescript test-sdks test-page
+		test-clients-python test-clients-typescript test-sdks test-frameworks test-page
 
 # Each form has a make of its own, because some leave another binary in target/debug.
 .PHONY: long-forms

@@ -85,7 +85,7 @@ TYPESCRIPT_SOURCES := $(shell find $(TYPESCRIPT)/src) $(TYPESCRIPT)/tsconfig.jso
 TYPESCRIPT_DIST := $(TYPESCRIPT)/dist/package.json
 TYPESCRIPT_TESTS := $(TYPESCRIPT)/build/built
 TYPESCRIPT_EXAMPLES := $(TYPESCRIPT)/examples/build/built
-NODE_PROJECTS := $(TYPESCRIPT) $(TYPESCRIPT)/examples examples/connectors-worker tests/sdks tests/ui
+NODE_PROJECTS := $(TYPESCRIPT) $(TYPESCRIPT)/examples examples/connectors-worker tests/frameworks tests/sdks tests/ui
 
 # For .ci/cache.
 .PHONY: node-projects

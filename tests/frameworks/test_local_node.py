@@ -1,0 +1,82 @@
+"""The local node in scripts and cron jobs: restarts, corrected limits and locks."""
+
+import json
+import os
+import re
+import shlex
+import signal
+import sys
+import tempfile
+from contextlib import ExitStack
+from pathlib import Path
+
+import pytest
+from harness import BINARY, wait_until
+
+from project import has_ended, line_with
+
+SCRIPTS = [(sys.executable, "waits.py"), ("node", "waits.mjs")]
+
+
+@pytest.fixture(autouse=True)
+def home(project):
+    # The path of a socket must be short.
+    with tempfile.TemporaryDirectory() as folder:
+        project.variables |= dict.fromkeys(("HOME", "XDG_RUNTIME_DIR", "TMPDIR"), folder)
+        yield Path(folder)
+        stop(project, signal.SIGKILL)
+
+
+def stop(project, how):
+    pid = json.loads(project.run(BINARY, "local"))["pid"]
+    os.kill(pid, how)
+    wait_until(lambda: has_ended(pid))
+
+
+def acquire(project, name, limit="1/h"):
+    project.run(
+        BINARY, "acquire", "--node=local", f"crm/{name}", "--limit", limit, "--max-wait=20s"
+    )
+
+
+def must_wait(project, name):
+    with project.start(BINARY, "try", "--node=local", f"crm/{name}", "--limit=1/h") as process:
+        return "no slot now" in process.communicate()[0]
+
+
+def test_the_node_does_not_keep_the_lock_of_a_cron_job(project):
+    runs = [project.run("flock", "--nonblock", "job.lock", BINARY, "local") for _ in range(2)]
+    assert runs[0] == runs[1]
+
+
+def test_an_orderly_restart_needs_no_wait_and_forgets_no_charge(project):
+    for name in "abc":
+        acquire(project, name)
+        stop(project, signal.SIGTERM)
+        assert must_wait(project, name)
+    stop(project, signal.SIGKILL)
+    assert must_wait(project, "d")
+
+
+def test_a_final_checkpoint_does_not_count_after_a_node_that_saves_none(project, home):
+    stop(project, signal.SIGTERM)
+    (checkpoint,) = home.rglob("node.checkpoint")
+    os.utime(checkpoint, (0, 0))
+    assert must_wait(project, "a")
+
+
+@pytest.mark.parametrize("cause", ["an earlier run", "local node was killed"])
+def test_the_command_in_a_warning_ends_the_wait(project, cause):
+    project.install()
+    if cause == "an earlier run":
+        project.run(*SCRIPTS[0], "1")
+    else:
+        stop(project, signal.SIGKILL)
+    with ExitStack() as stack:
+        scripts = [stack.enter_context(project.start(*it, "5000")) for it in SCRIPTS]
+        warnings = [line_with(script, "a call has waited") for script in scripts]
+        assert all(cause in warning for warning in warnings), warnings
+        (command,) = {re.search("`turnstile (.*)`", warning)[1] for warning in warnings}
+        project.run(BINARY, *shlex.split(command))
+        acquire(project, "O'Neil & Co", "5000/h")
+        assert all(line_with(script, "called") for script in scripts)
