@@ -5,6 +5,7 @@ import pytest
 pytestmark = pytest.mark.usefixtures("node")
 
 JEST = ["node_modules/.bin/jest", "-i", "--transform={}", "--testTimeout=30000"]
+LEGACY = ["--resetMocks", '--config={"fakeTimers":{"enableGlobally":true,"legacyFakeTimers":true}}']
 VITEST = ["node_modules/.bin/vitest", "run", "--no-cache", "--testTimeout=30000"]
 
 
@@ -30,7 +31,11 @@ def test_a_mocked_refusal_pauses_the_connection(project, tool):
     assert project.run("node", "mocked_http.mjs", tool) == ""
 
 
-@pytest.mark.parametrize("runner", [JEST, [*VITEST, "--globals"]], ids=["jest", "vitest"])
+@pytest.mark.parametrize(
+    "runner",
+    [JEST, [*JEST, *LEGACY], [*VITEST, "--globals"]],
+    ids=["jest", "legacy timers", "vitest"],
+)
 def test_the_guide(project, runner):
     project.copy_page("testing.md")
     project.variables["NODE_OPTIONS"] = "--experimental-vm-modules"

@@ -169,6 +169,28 @@ def test_work_after_a_caught_interrupt_is_done(shared_node, name, pool, per_seco
             program.kill()
 
 
+DRAINS = """
+client, pool = Turnstile([address]), ThreadPoolExecutor(4)
+calls = [pool.submit(client.throttle, slack, int, label=str(number)) for number in numbers]
+try:
+    sys.stdin.readline()
+except KeyboardInterrupt:
+    pool.shutdown()
+"""
+
+
+def test_a_pool_that_is_drained_after_a_caught_interrupt_keeps_its_queued_tasks(shared_node, name):
+    command = [sys.executable, "-c", PROGRAM + DRAINS, shared_node.address, name, "10"]
+    with subprocess.Popen(command, stdin=PIPE) as program:
+        try:
+            wait_until(lambda: max(labels(shared_node.address, f"test/{name}"), default="") == "5")
+            wait_until(partial(is_waiting, program, shared_node, f"test/{name}"))
+            program.send_signal(signal.SIGINT)
+            wait_until(lambda: sorted(labels(shared_node.address, f"test/{name}")) == list("6789"))
+        finally:
+            program.kill()
+
+
 def test_an_interrupt_that_the_program_handles_quickly_ends_no_request():
     cancelled = []
     watch = InterruptWatch(lambda _: None, cancelled.append)

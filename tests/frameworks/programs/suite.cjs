@@ -42,7 +42,9 @@ module.exports = ({ test, expect, afterEach }, mocks, client, { FakeTurnstile })
 
   test("a later spy gets the request", async () => {
     const fetch = client.throttledFetch(turnstile, limited({ maxConcurrent: 1 }));
-    const spy = mocks.spyOn(globalThis, "fetch").mockResolvedValue(new Response("mocked"));
+    const spy = mocks
+      .spyOn(globalThis, "fetch")
+      .mockResolvedValue({ status: 200, text: () => "mocked" });
     expect(await (await fetch(`http://${process.env.TURNSTILE_NODES}/livez`)).text()).toBe(
       "mocked",
     );

@@ -110,8 +110,9 @@ async function read(response: Response, attempt: Attempt, redirected: boolean): 
   });
 }
 
-function headOf({ status, headers }: Response) {
-  return { status, header: (name: string) => headers.get(name) ?? undefined };
+/** The stub of a test may have no headers. */
+function headOf({ status, headers }: { status: number; headers?: Partial<Headers> }) {
+  return { status, header: (name: string) => headers?.get?.(name) ?? undefined };
 }
 
 /** Sets the properties that the constructor of a response cannot set, also for its clones. */

@@ -14,7 +14,8 @@ export interface Unused {
 }
 
 /** The connections without streams. */
-export const unused = ((globalThis as { [KEY]?: Set<Unused> })[KEY] ??= new Set<Unused>());
+export const unused = ((globalThis as Record<symbol, Set<Unused> | undefined>)[KEY] ??=
+  new Set<Unused>());
 
 export function closeUnused(address: string): void {
   for (const connection of unused) if (connection.address === address) connection.close();

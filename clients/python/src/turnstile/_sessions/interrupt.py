@@ -6,7 +6,7 @@ program would not end before the pool's last task is served.
 
 Promises: only calls that were waiting are interrupted, and the tasks that were queued behind them.
 Those tasks make their calls later: in a thread that has called before, for a connection that is
-still full, while the main thread joins.
+still full, while the interrupt leaves a pool's block or has ended the main thread.
 Must not: install a signal handler. Signal handlers belong to the program.
 """
 
@@ -16,7 +16,9 @@ import math
 import sys
 import threading
 from collections.abc import Callable
+from concurrent.futures import Executor
 from dataclasses import dataclass, field
+from types import FrameType
 from weakref import WeakSet
 
 from .._check import NANOS
@@ -44,7 +46,7 @@ class _Interrupt:
     """The backlogs of which a call was interrupted."""
 
     def has_queued(self, call: PendingAcquire) -> bool:
-        return call.joined_thread in self.threads and _key(call) in self.backlogs and _is_joining()
+        return call.joined_thread in self.threads and _key(call) in self.backlogs and _is_leaving()
 
 
 class InterruptWatch:
@@ -136,22 +138,30 @@ def _current_interrupt_id() -> int | None:
     handled: object = sys._current_exceptions().get(threading.main_thread().ident or 0)
     # Python 3.11 and earlier return a tuple of type, exception and traceback.
     error = handled[1] if isinstance(handled, tuple) else handled
-    return id(error) if isinstance(error, KeyboardInterrupt) else None
+    return _interrupt_id(error)
+
+
+def _interrupt_id(error: object) -> int | None:
+    # A program may answer Ctrl-C with `sys.exit`.
+    cause = error.__context__ if isinstance(error, SystemExit) else error
+    return id(cause) if isinstance(cause, KeyboardInterrupt) else None
 
 
 def _has_ended() -> bool:
     """Whether the main thread has left the program's code and joins the other threads."""
-    return all(name.startswith("threading.") for name in _main_stack()[-1:])
+    return all(frame.f_globals.get("__name__") == "threading" for frame in _main_stack()[-1:])
 
 
-def _is_joining() -> bool:
-    return "threading.join" in _main_stack() or _has_ended()
+def _is_leaving() -> bool:
+    """A program that has caught the interrupt, and joins a pool, wants the pool's results."""
+    exits = (frame for frame in _main_stack() if frame.f_code is Executor.__exit__.__code__)
+    return any(_interrupt_id(frame.f_locals.get("exc_val")) for frame in exits) or _has_ended()
 
 
-def _main_stack() -> list[str]:
-    """The functions that the main thread runs, innermost first."""
-    names, frame = [], sys._current_frames().get(threading.main_thread().ident or 0)
+def _main_stack() -> list[FrameType]:
+    """Innermost first."""
+    frames, frame = [], sys._current_frames().get(threading.main_thread().ident or 0)
     while frame is not None:
-        names.append(f"{frame.f_globals.get('__name__')}.{frame.f_code.co_name}")
+        frames.append(frame)
         frame = frame.f_back
-    return names
+    return frames
