@@ -28,7 +28,15 @@ class Project:
         """Installs the client, and these packages or else the tools."""
         modules = self.folder / "node_modules"
         if packages:
-            self.run("npm", "install", "--no-audit", "--no-fund", "--prefer-offline", *packages)
+            self.run(
+                "npm",
+                "install",
+                "--no-audit",
+                "--no-fund",
+                "--prefer-offline",
+                *packages,
+                timeout=300,
+            )
         else:
             modules.mkdir()
             for package in (HERE / "node_modules").iterdir():

@@ -137,6 +137,8 @@ def compile_with_todays_package(release: Release, folder: Path) -> Path:
     for name, source in parts.items():
         if source.exists():
             shutil.copytree(source, project / name, ignore=shutil.ignore_patterns("*.json"))
+    if (project / "examples").exists():
+        (project / "examples/build").symlink_to(project / "build/examples")
     # The tests import the package by the path of its source.
     (project / "build").mkdir()
     defaults = "deferEagerly = false", "deferEagerly = true"
@@ -174,7 +176,8 @@ def test_the_typescript_tests_and_examples_of_a_release_compile_and_pass(
     def failures_of(file: str) -> Failures:
         built = Path("build", file).with_suffix(".js")
         node = ("node", "--disable-warning=TurnstileWarning", "--test-reporter=tap")
-        node += (f"--import={clock}",)
+        # A test that is left out may leave a worker running.
+        node += (f"--import={clock}", "--test-force-exit")
         ran = attempt("timeout", "--kill-after=10", "10m", *node, built, cwd=project, **variables)
         print(ran.stdout, ran.stderr)
         found = re.findall(r"^ *not ok \d+ - ([^\n]*)\n(.*?)^ *\.\.\.$", ran.stdout, re.M | re.S)
