@@ -61,6 +61,8 @@ for (const [name, status, output] of CASES) {
       assert.equal(ended(), status === "SIGTERM" ? status : null);
       if (ended() === null)
         assert.ok(!hasTcpSocket(worker.pid ?? 0), "the node would wait for the worker's session");
+      // Without a listener, it would end a process whose main thread has no node.
+      if (name !== "thread") worker.kill("SIGTERM");
     } finally {
       process.kill(node, "SIGCONT");
     }

@@ -132,7 +132,8 @@ pub(crate) fn find_or_start(args: &LocalArgs) -> Result<Ready, LocalError> {
         flags.extend(["--data".into(), path.into()]);
     } else {
         flags.push("--memory".into());
-        if let Some(record) = &record {
+        // The value of a setting must be UTF-8.
+        if let Some(record) = record.as_ref().filter(|path| path.to_str().is_some()) {
             flags.extend(["--checkpoint".into(), record::checkpoint(record, args.reset)?.into()]);
         }
         // A final checkpoint spares the node this wait.

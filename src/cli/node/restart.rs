@@ -37,9 +37,11 @@ pub(super) async fn start_after_previous(
 }
 
 fn is_in_use(error: &ServerError) -> bool {
-    match error {
-        ServerError::Listen { source, .. } => source.kind() == ErrorKind::AddrInUse,
-        ServerError::Node(StartError::Listen(bind)) => bind.source.kind() == ErrorKind::AddrInUse,
-        _ => matches!(error, ServerError::Node(StartError::Storage(StorageError::Locked { .. }))),
+    if let ServerError::Listen { source, .. } = error {
+        return source.kind() == ErrorKind::AddrInUse;
     }
+    if let ServerError::Node(StartError::Listen(bind)) = error {
+        return bind.source.kind() == ErrorKind::AddrInUse;
+    }
+    matches!(error, ServerError::Node(StartError::Storage(StorageError::Locked { .. })))
 }

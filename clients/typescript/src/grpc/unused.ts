@@ -1,8 +1,8 @@
 /**
  * Lets a new client close the connections that earlier clients of this process are not using.
  *
- * A development server loads modules again after each edit, and never closes their clients. A client
- * that is still needed connects again with its next call.
+ * A development server loads modules again after each edit, and never closes their clients. A
+ * client that is still needed connects again with its next call.
  */
 
 /** All copies of this package share the set, so its type must not change. */

@@ -17,7 +17,8 @@ function remedy(
   const subject = quoted(connection) + (cause.scope && ` --scope=${quoted(cause.scope)}`);
   if (cause.kind === CauseKind.COLD_START) {
     return node === LOCAL
-      ? "the previous local node was killed: `turnstile local --reset` starts an empty one without a wait"
+      ? "the previous local node was killed: " +
+          "`turnstile local --reset` starts an empty one without a wait"
       : "the nodes' setting cold_start_hold bounds the wait";
   }
   if (cause.kind === CauseKind.PAUSE) return `\`turnstile resume ${subject} ${at}\` ends the pause`;

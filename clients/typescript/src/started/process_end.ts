@@ -3,7 +3,8 @@
  * with it, before they have handed over their connections.
  *
  * The wait blocks, because `exit` allows no other kind.
- * Must not: listen for signals. If one kills this process, the node sees its standard input end.
+ * Must not: listen for signals before that. If one kills this process, the node sees its standard
+ * input end.
  */
 import type { ChildProcess } from "node:child_process";
 import { readFileSync, readSync } from "node:fs";
@@ -37,6 +38,8 @@ export function stopBeforeEnd(node: ChildProcess): void {
 function stopAll(): void {
   const running = () => [...nodes].filter(isRunning);
   const neverSet = new Int32Array(new SharedArrayBuffer(4));
+  // The process exits anyway. A signal would end the wait, and change the exit code.
+  process.on("SIGTERM", () => undefined);
   // A node would wait for seconds for clients that can no longer answer.
   GrpcConnection.dropAll();
   for (const node of nodes) node.kill("SIGTERM");

@@ -1,5 +1,5 @@
-//! Asks Linux for the user of one socket, by sock_diag(7). The cost does not grow with the number of
-//! sockets, and the answer is ready when the request has been sent.
+//! Asks Linux for the user of one socket, by sock_diag(7). The cost does not grow with the number
+//! of sockets, and the answer is ready when the request has been sent.
 
 use std::net::{SocketAddr, SocketAddrV4};
 
