@@ -1,6 +1,7 @@
 """Compares the clients with those of another checkout, in turns at one node.
 
-Usage: ``TURNSTILE_BIN=BINARY python compare.py CHECKOUT``. Both need ``make typescript-client``.
+Usage: ``TURNSTILE_BIN=BINARY python compare.py CHECKOUT [CASE...]``. Both checkouts need
+``make typescript-client``.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from statistics import median
 import turnstile.dev
 
 HERE = Path(__file__).resolve().parent
-ROUNDS = 9
+ROUNDS = 21
 CASES = ["python serial", "python threads", "python asyncio", "node serial", "node concurrent"]
 
 
@@ -34,7 +35,7 @@ def main() -> None:
     own, other = HERE.parents[1], Path(sys.argv[1]).resolve()
     print(f"this checkout / the other one: median and range of {ROUNDS} pairs")
     with turnstile.dev.node() as node:
-        for case in CASES:
+        for case in sys.argv[2:] or CASES:
             ratios = []
             for number in range(ROUNDS):
                 order = [own, other] if number % 2 else [other, own]

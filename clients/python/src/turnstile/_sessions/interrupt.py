@@ -5,8 +5,8 @@ block of a ``ThreadPoolExecutor``, which joins the pool's threads. If they wait 
 program would not end before the pool's last task is served.
 
 Promises: only calls that were waiting are interrupted, and the tasks that were queued behind them.
-Those tasks make their calls later: in a thread that has called before, for a connection that is
-still full, while the interrupt leaves a pool's block or has ended the main thread.
+Those tasks make their calls later, for a connection that is still full, while the interrupt leaves
+a pool's block or has ended the main thread.
 Must not: install a signal handler. Signal handlers belong to the program.
 """
 
@@ -19,7 +19,6 @@ from collections.abc import Callable
 from concurrent.futures import Executor
 from dataclasses import dataclass, field
 from types import FrameType
-from weakref import WeakSet
 
 from .._check import NANOS
 from .._wire.pending import PendingAcquire
@@ -40,13 +39,12 @@ class _Interrupt:
     """A reference to the exception would keep the main thread's frames alive."""
     since: float
     waiting: set[PendingAcquire]
-    threads: set[threading.Thread]
     backlogs: set[tuple[str, str]]
     abandoned: set[tuple[str, str]] = field(default_factory=set)
     """The backlogs of which a call was interrupted."""
 
     def has_queued(self, call: PendingAcquire) -> bool:
-        return call.joined_thread in self.threads and _key(call) in self.backlogs and _is_leaving()
+        return _key(call) in self.backlogs and _is_leaving()
 
 
 class InterruptWatch:
@@ -58,8 +56,8 @@ class InterruptWatch:
         self._send, self._cancel = send, cancel
         self._new: list[PendingAcquire] = []
         """The calls since the last look at the main thread."""
-        self._calls: set[PendingAcquire] = set()
-        self._threads: WeakSet[threading.Thread] = WeakSet()
+        self._calls: dict[threading.Thread | None, PendingAcquire] = {}
+        """The last call of each thread."""
         self._interrupt: _Interrupt | None = None
         self._check_at = math.inf
 
@@ -74,7 +72,7 @@ class InterruptWatch:
         ):
             call.answer.fail(KeyboardInterrupt())
             return
-        self.watch(call)
+        self._new.append(call)
         self._send(call)
 
     def watch(self, call: PendingAcquire) -> None:
@@ -86,11 +84,11 @@ class InterruptWatch:
         if not self._new and now < self._check_at:
             return self._check_at
         self._look(now)
-        self._calls.update(self._new)
-        self._threads.update(call.joined_thread for call in self._new if call.joined_thread)
+        for call in self._new:
+            self._calls[call.joined_thread] = call
         self._new.clear()
         if now >= self._check_at:
-            self._calls = {call for call in self._calls if not call.answer.done()}
+            self._calls = {key: it for key, it in self._calls.items() if not it.answer.done()}
             self._check_at = math.inf
             if self._interrupt is not None:
                 self._end_calls(self._interrupt, now)
@@ -106,13 +104,15 @@ class InterruptWatch:
             # A call that has outlasted a check may have got its slot only after the interrupt.
             checked_at = self._check_at - _CHECK_INTERVAL_SECONDS - _MIN_HANDLING_SECONDS
             waiting = {
-                it for it in self._calls if not it.answer.done() or it.began_at / NANOS < checked_at
+                it
+                for it in self._calls.values()
+                if not it.answer.done() or it.began_at / NANOS < checked_at
             }
             backlogs = set(map(_key, waiting))
-            self._interrupt = _Interrupt(error_id, now, waiting, set(self._threads), backlogs)
+            self._interrupt = _Interrupt(error_id, now, waiting, backlogs)
 
     def _end_calls(self, interrupt: _Interrupt, now: float) -> None:
-        for call in self._calls:
+        for call in self._calls.values():
             is_due = now >= max(interrupt.since, call.began_at / NANOS) + _MIN_HANDLING_SECONDS
             if is_due and (call in interrupt.waiting or interrupt.has_queued(call)):
                 interrupt.abandoned.add(_key(call))
