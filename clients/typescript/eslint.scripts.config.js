@@ -5,7 +5,17 @@ import tseslint from "typescript-eslint";
 
 import client from "./eslint.config.js";
 
-const GLOBALS = ["clearInterval", "console", "crypto", "fetch", "performance", "process", "Response", "setInterval", "URL"];
+const GLOBALS = [
+  "clearInterval",
+  "console",
+  "crypto",
+  "fetch",
+  "performance",
+  "process",
+  "Response",
+  "setInterval",
+  "URL",
+];
 
 export default defineConfig(
   // The examples are TypeScript projects, so the rules that need types apply to them.
@@ -18,5 +28,8 @@ export default defineConfig(
     },
   },
   {
- files: ["**/*.cjs"], languageOptions: { sourceType: "commonjs" }, rules: { "@typescript-eslint/no-require-imports": "off" } },
+    files: ["**/*.cjs"],
+    languageOptions: { sourceType: "commonjs" },
+    rules: { "@typescript-eslint/no-require-imports": "off" },
+  },
 );
