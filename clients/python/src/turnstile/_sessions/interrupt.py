@@ -25,6 +25,9 @@ from .._wire.pending import PendingAcquire
 
 _CHECK_INTERVAL_SECONDS = 0.25
 
+_LOOK_INTERVAL_SECONDS = 0.002
+"""How exactly calls are told to begin before or after an interrupt. A look reads all threads."""
+
 _MIN_HANDLING_SECONDS = 0.2
 """How long a call must wait during an interrupt before it ends. A call with free capacity gets its
 slot faster, and an interactive shell handles an interrupt faster.
@@ -55,11 +58,11 @@ class InterruptWatch:
     ) -> None:
         self._send, self._cancel = send, cancel
         self._new: list[PendingAcquire] = []
-        """The calls since the last look at the main thread."""
+        """The calls since the last poll."""
         self._calls: dict[threading.Thread | None, PendingAcquire] = {}
         """The last call of each thread."""
         self._interrupt: _Interrupt | None = None
-        self._check_at = math.inf
+        self._look_at, self._check_at = -math.inf, math.inf
 
     def acquire(self, call: PendingAcquire) -> None:
         """Sends the call of a thread that Python joins, unless its backlog was interrupted."""
@@ -83,7 +86,9 @@ class InterruptWatch:
         """Ends the calls that are interrupted. Returns when to call again."""
         if not self._new and now < self._check_at:
             return self._check_at
-        self._look(now)
+        if now >= self._look_at:
+            self._look_at = now + _LOOK_INTERVAL_SECONDS
+            self._look(now)
         for call in self._new:
             self._calls[call.joined_thread] = call
         self._new.clear()
