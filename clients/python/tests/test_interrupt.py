@@ -144,7 +144,9 @@ import time
 client, old = Turnstile([address]), ThreadPoolExecutor(4)
 store = Connection("store", name, rate_limit=RateLimit({per_second}, 1))
 old.submit(client.throttle, store, lambda: None).result()
-waiting = [old.submit(client.throttle, slack, lambda: None) for _ in range(6)]
+# A call whose grant is on its way is listed as waiting too, so the limit is used up first.
+client.throttle(slack, lambda: None, cost=2)
+waiting = [old.submit(client.throttle, slack, lambda: None) for _ in range(4)]
 try:
     sys.stdin.readline()
 except KeyboardInterrupt:
@@ -164,7 +166,7 @@ def test_work_after_a_caught_interrupt_is_done(shared_node, name, pool, per_seco
             wait_until(partial(is_waiting, program, shared_node, f"test/{name}"))
             program.send_signal(signal.SIGINT)
             assert program.wait(PATIENCE) == 0
-            assert program.stdout.read() == "[2, 20]\n"
+            assert program.stdout.read() == "[0, 20]\n"
         finally:
             program.kill()
 
