@@ -29,7 +29,7 @@ pub enum IgnoredReason {
     LongerWindow,
     /// The size is not the stated count, and may belong to a shorter window.
     UnknownWindow,
-    /// The size is below the stated count, and the budget does not count most of our calls.
+    /// The size is not the stated count, and the budget does not count most of our calls.
     OtherCalls,
     /// The size is reported beside the size in force.
     SecondBudget,

@@ -158,8 +158,8 @@ impl LimitEntry {
         if !self.limit.is_following() {
             return self.unreserved();
         }
-        if self.remainder().is_some() {
-            return self.limit.follow().and_then(|it| it.up_to).map_or(u64::MAX, u64::from);
+        if let Some(remainder) = self.remainder() {
+            return remainder.up_to().unwrap_or(u64::MAX);
         }
         let has_exception = self.exception(LedgerTime::ZERO, Niceness::URGENT).is_some();
         let count = if has_exception { self.limit.request_count().get().into() } else { 0 };

@@ -105,7 +105,7 @@ impl Remainder<'_> {
         })
     }
 
-    fn up_to(self) -> Option<u64> {
+    pub(super) fn up_to(self) -> Option<u64> {
         self.entry.limit.follow()?.up_to.map(u64::from)
     }
 

@@ -2,7 +2,7 @@
 
 use turnstile_engine::cost::Dimension;
 use turnstile_engine::ignored::IgnoredReason::{
-    self, LongerWindow, OtherWindow, Unconfirmed, UnknownWindow,
+    self, LongerWindow, OtherCalls, OtherWindow, SecondBudget, Unconfirmed, UnknownWindow,
 };
 use turnstile_engine::rate::Niceness;
 use turnstile_engine::reading::{Identity, Reading, ReadingOutcome};
@@ -108,6 +108,44 @@ fn a_changed_plan_takes_over_with_its_fifth_reading() {
 }
 
 #[test]
+fn a_series_of_calls_without_a_token_is_no_changed_plan() {
+    // Either the count jumps or the reset does.
+    for (first, reset) in [(9, 40 * MINUTE), (58, 20 * MINUTE)] {
+        let mut callers = Callers::new("5000/1h:follow");
+        callers.call(hourly(4_999, 5_000));
+        for left in (0..=first).rev() {
+            let anonymous = Reading { identity: Identity::Named, ..until(bare(left, 60), reset) };
+            assert_eq!(callers.call(anonymous), Some(SecondBudget));
+        }
+        assert_eq!(callers.ask(100), callers.acquires.len());
+    }
+}
+
+#[test]
+fn a_higher_size_that_forgets_calls_twice_in_a_window_is_withdrawn_until_it_keeps_them() {
+    let mut callers = Callers::new("30/1m:follow");
+    let reasons = [bare(349, 350); 10].map(|it| callers.call(it));
+    assert_eq!((reasons[9], callers.size_in_force()), (Some(OtherCalls), None));
+
+    callers.wait(MINUTE);
+    callers.owner.fail_over();
+    let reasons = [349, 348, 347].map(|left| {
+        callers.wait(10 * SECOND);
+        callers.call(bare(left, 350))
+    });
+    assert_eq!(reasons, [Some(OtherCalls), Some(OtherCalls), None]);
+}
+
+#[test]
+fn a_higher_size_may_forget_all_calls_once_in_each_window() {
+    let mut callers = Callers::new("10/1m:follow");
+    for call in 10..130 {
+        assert_eq!(callers.call(bare(99 - call % 30, 100)), None, "call {call}");
+        callers.wait(2 * SECOND - MOMENT);
+    }
+}
+
+#[test]
 fn a_lower_count_ends_when_its_readings_do() {
     let mut callers = Callers::new("100/1h:follow");
     callers.call(hourly(9, 10));
@@ -167,7 +205,8 @@ fn one_odd_reading_does_not_end_a_higher_count() {
 #[test]
 fn a_higher_size_without_a_reset_admits_no_call_beyond_that_size() {
     let mut callers = Callers::new("10/1h:follow");
-    assert_eq!([bare(29, 30); 30].map(|it| callers.call(it)), [None; 30]);
+    // Every third call is free.
+    assert!((0..30).all(|call| callers.call(bare(29 - call * 2 / 3, 30)).is_none()));
     assert_eq!(callers.ask(1), 30);
 }
 

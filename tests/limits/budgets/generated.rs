@@ -21,7 +21,14 @@ pub(super) enum Second {
     Endpoint(Shape),
     /// The used-up budget of anonymous callers.
     Stranger,
+    /// The budget of anonymous callers, which a series of calls without a token uses up.
+    Anonymous,
+    /// A large bucket that names neither window nor reset, and is full again after each call.
+    BareBurst,
 }
+
+/// So many calls in a row lack their token.
+const ANONYMOUS_CALLS: u32 = 8;
 
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Load {
@@ -74,8 +81,10 @@ impl Case {
             longer,
             Second::Endpoint(other),
             Second::Stranger,
+            Second::Anonymous,
+            Second::BareBurst,
         ];
-        let second = seconds.get(random.random_range(0..6)).copied();
+        let second = seconds.get(random.random_range(0..8)).copied();
         // If every response had another size with the stated window, that size would be the plan.
         let has_other_window =
             matches!(second, Some(Second::Burst(_) | Second::LargeBurst | Second::Longer(_)));
@@ -84,7 +93,7 @@ impl Case {
         let roundings = [None, Some(Duration::ZERO), Some(Duration::from_nanos(999_999_999))];
         let loads =
             [Load::Light, Load::Backlog(4), Load::Backlog(size / 2), Load::Backlog(2 * size)];
-        Self {
+        let case = Self {
             seed,
             shape,
             size,
@@ -102,7 +111,14 @@ impl Case {
             first: random.random_range(0..every),
             lost_percent: *[0, 0, 5, 50].choose(random).unwrap(),
             load: *loads.choose(random).unwrap(),
+        };
+        if second == Some(Second::BareBurst) {
+            // The bucket looks like a larger plan until several responses have arrived. Meanwhile a
+            // large backlog would be refused, and a pace would run ahead.
+            let (load, options) = (Load::Backlog(2), [""; 2]);
+            return Self { every: 1, first: 0, lost_percent: 0, load, options, ..case };
         }
+        case
     }
 }
 
@@ -122,6 +138,8 @@ impl Vendor {
             Second::Longer(shape) => Platform::new(shape, size * 20, window * 60),
             Second::Endpoint(shape) => Platform::new(shape, size * 2 / 3, window),
             Second::Stranger => Platform::new(Shape::Fixed, size / 10, window),
+            Second::Anonymous => Platform::new(Shape::Fixed, size * 2 / 3, window),
+            Second::BareBurst => Platform::new(Shape::Bare, size * 10, Duration::from_millis(1)),
         });
         Self { case, main: Platform::new(shape, size, window), second, calls: 0 }
     }
@@ -131,14 +149,25 @@ impl Vendor {
         let (case, now) = (self.case, self.case.phase + elapsed);
         let answered_at = if case.has_stale_resets { now } else { now + takes };
         let (is_accepted, mut reading) = self.main.call(now, answered_at);
-        let is_reported = self.calls % case.every == case.first;
+        let is_anonymous = case.second == Some(Second::Anonymous);
+        let series = case.every..case.every + ANONYMOUS_CALLS;
+        let is_reported = if is_anonymous {
+            series.contains(&self.calls)
+        } else {
+            self.calls % case.every == case.first
+        };
         self.calls += 1;
         let counts = is_reported || !matches!(case.second, Some(Second::Endpoint(_)));
-        let other = self.second.as_mut().filter(|_| counts).map(|it| it.call(now, answered_at).1);
+        // The period of anonymous callers has begun with somebody else's call.
+        let shift = if is_anonymous { case.window / 2 } else { Duration::ZERO };
+        let second = self.second.as_mut().filter(|_| counts);
+        let other = second.map(|it| it.call(now + shift, answered_at + shift).1);
         if let Some(other) = other.filter(|_| is_reported) {
             let is_stranger = case.second == Some(Second::Stranger);
             reading = if is_stranger {
                 Reading { remaining: 0, identity: Identity::Named, ..other }
+            } else if is_anonymous {
+                Reading { remaining: series.end - self.calls, identity: Identity::Named, ..other }
             } else {
                 other
             };

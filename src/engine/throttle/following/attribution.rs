@@ -14,9 +14,9 @@
 //!
 //! A reading that a caller has stated needs no check, because that caller has chosen the figures.
 
-use std::num::NonZeroU32;
 use std::time::Duration;
 
+use super::history::History;
 use super::revision::Revision;
 use crate::ignored::{Ignored, IgnoredReason as Reason};
 use crate::limiter::{Authority, Budget};
@@ -44,31 +44,7 @@ const MISSED_AFTER_WINDOWS: u32 = 2;
 
 /// A reading must count at least this part of our calls. The rest may have failed on their way, or
 /// may have been estimated too high.
-const COUNTED_PART: i64 = 2;
-
-/// A series of readings of one size, during which the platform has forgotten none of our calls.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Series {
-    size: NonZeroU32,
-    began_at: LedgerTime,
-    /// Our running total and the platform's count at the first reading.
-    total: i64,
-    used: i64,
-}
-
-impl Series {
-    /// Continues the `previous` series with a reading, or starts another series.
-    pub(super) fn with(previous: Option<Self>, revision: &Revision<'_>) -> Self {
-        let Revision { reading, call, now, .. } = *revision;
-        let continues = |it: &Self| {
-            let expected = it.used + call.total.wrapping_sub(it.total);
-            it.size == reading.limit && reading.used() + call.overtaken >= expected
-        };
-        let used = reading.used() - call.overtaking;
-        let first = Self { size: reading.limit, began_at: now, total: call.total, used };
-        previous.filter(continues).unwrap_or(first)
-    }
-}
+pub(super) const COUNTED_PART: i64 = 2;
 
 /// Whether the ignored readings of a budget show that the stated limit should apply again. `used`
 /// is what the limit counts.
@@ -103,14 +79,15 @@ impl Revision<'_> {
         &self,
         budget: &Budget,
         before: Option<Ignored>,
-        series: Series,
+        history: History,
     ) -> Result<(), Reason> {
         if self.reading.identity == Identity::Stated {
             return Ok(());
         }
-        self.check_window(before, series)?;
-        self.check_count()?;
-        self.check_other_size(before)?;
+        self.check_window(before, history)?;
+        self.check_higher_size(before, history)?;
+        self.check_lower_size()?;
+        self.check_other_size(budget, before)?;
         // The used-up budget of anonymous callers can come twice in a row by chance.
         let count = self.previous().map_or(self.limit.request_count(), |it| it.size);
         let needed = if self.reading.limit < count { CONVINCING_SERIES - 1 } else { 1 };
@@ -118,7 +95,7 @@ impl Revision<'_> {
         if !is_confirmed && self.ends_suddenly(budget) { Err(Reason::Unconfirmed) } else { Ok(()) }
     }
 
-    fn check_window(&self, before: Option<Ignored>, series: Series) -> Result<(), Reason> {
+    fn check_window(&self, before: Option<Ignored>, history: History) -> Result<(), Reason> {
         let Self { limit, reading, call, .. } = *self;
         if reading.window.is_some() {
             return Ok(());
@@ -132,21 +109,34 @@ impl Revision<'_> {
         // Under a light load, the calls of other programs could hide that ours were forgotten.
         let counts_too_long = (reading.identity, reading.renewal)
             == (Identity::Unnamed, Renewal::Unknown)
-            && series.began_at + longest < call.granted_at
-            && call.total.wrapping_sub(series.total) >= stated.get().into();
+            && history.series.began_at + longest < call.granted_at
+            && call.total.wrapping_sub(history.series.total) >= stated.get().into();
         let is_longer = reading.reset().is_some_and(|time| time > longest)
             || reading.limit != stated && (was_longer || counts_too_long);
         if is_longer { Err(Reason::LongerWindow) } else { Ok(()) }
     }
 
-    fn check_count(&self) -> Result<(), Reason> {
+    fn check_higher_size(&self, before: Option<Ignored>, history: History) -> Result<(), Reason> {
+        let Self { limit, reading, call, .. } = *self;
+        let window = limit.window();
+        if reading.limit <= limit.request_count() || self.has_known_window() {
+            return Ok(());
+        }
+        // Each burst would raise the count again, so a refuted size must now prove its window.
+        let keeps_calls = history.series.began_at + window / WINDOW_STEP < call.granted_at
+            && reading.used() > call.used / COUNTED_PART;
+        let was_refuted = before.is_some_and(|it| it.reason == Reason::OtherCalls) && !keeps_calls;
+        if was_refuted || history.shows_shorter_window() && self.fills_in().is_none() {
+            return Err(Reason::OtherCalls);
+        }
+        let is_in_force = self.previous().is_some_and(|it| it.size == reading.limit);
+        let is_burst = reading.reset().is_some_and(|time| time <= window / BURST_PART);
+        if is_burst && !is_in_force { Err(Reason::UnknownWindow) } else { Ok(()) }
+    }
+
+    fn check_lower_size(&self) -> Result<(), Reason> {
         let Self { limiter, limit, now, reading, call } = *self;
         let window = limit.window();
-        if reading.limit > limit.request_count() && !self.has_known_window() {
-            let is_in_force = self.previous().is_some_and(|it| it.size == reading.limit);
-            let is_burst = reading.reset().is_some_and(|time| time <= window / BURST_PART);
-            return if is_burst && !is_in_force { Err(Reason::UnknownWindow) } else { Ok(()) };
-        }
         if reading.identity == Identity::Named || reading.limit >= limit.request_count() {
             return Ok(());
         }
@@ -160,7 +150,7 @@ impl Revision<'_> {
         if reading.used() < expected / COUNTED_PART { Err(Reason::OtherCalls) } else { Ok(()) }
     }
 
-    fn check_other_size(&self, before: Option<Ignored>) -> Result<(), Reason> {
+    fn check_other_size(&self, budget: &Budget, before: Option<Ignored>) -> Result<(), Reason> {
         let Self { limit, now, reading, call, .. } = *self;
         let is_rival = |it: &&Budget| it.size != reading.limit && !is_missed(it, limit, now);
         let Some(previous) = self.previous().filter(is_rival) else { return Ok(()) };
@@ -177,11 +167,25 @@ impl Revision<'_> {
         }
         let alternates =
             before.is_some_and(|it| it.in_a_row == 0 || it.reason == Reason::SecondBudget);
-        if alternates || counted < expected {
+        let is_lower = reading.limit < limit.request_count();
+        let is_proven = !is_lower || keeps_calls && self.continues(previous, budget);
+        if alternates || counted < expected || !is_proven {
             return Err(Reason::SecondBudget);
         }
         let is_lasting = before.is_some_and(|it| it.in_a_row >= CONVINCING_SERIES - 1);
         if is_lasting { Ok(()) } else { Err(Reason::Unconfirmed) }
+    }
+
+    /// Whether `budget` has the reset of `previous`, and counts no calls that `previous` lacks.
+    fn continues(&self, previous: &Budget, budget: &Budget) -> bool {
+        let Self { limit, reading, call, .. } = *self;
+        let tolerance = limit.window() / WINDOW_TOLERANCE;
+        let has_same_reset = match (previous.resets_at(), budget.resets_at()) {
+            (Some(old), Some(new)) => old.max(new) <= old.min(new) + tolerance,
+            (old, new) => old == new,
+        };
+        // Nothing bounds what other programs have spent since the previous reading.
+        has_same_reset && (previous.is_shared() || reading.used() <= call.used + call.overtaking)
     }
 
     /// Whether the budget's window is shown to be no shorter than the limit's window.

@@ -15,6 +15,7 @@
 
 mod attribution;
 mod calls;
+mod history;
 mod revision;
 mod tracker;
 mod view;

@@ -6,8 +6,9 @@
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use super::attribution::{self, Series};
+use super::attribution;
 use super::calls::Calls;
+use super::history::History;
 use super::revision::Revision;
 use super::view::probe_wait;
 use super::{Granted, Response};
@@ -32,7 +33,7 @@ pub(super) struct BudgetTracker {
     last: Option<(Granted, Option<LedgerTime>)>,
     /// The opening probe and the end of the wait for its report.
     pub probe: Option<(GrantNumber, LedgerTime)>,
-    series: Option<Series>,
+    history: Option<History>,
     /// The last grant whose reading has failed the attribution.
     doubted: Option<GrantNumber>,
     /// Whether a caller has stated the last reading. Headers then say nothing about this budget.
@@ -47,8 +48,8 @@ impl BudgetTracker {
     /// `counted` is what the platform may count of our earlier calls.
     pub(super) fn new(limit: RateLimit, granted_at: Option<LedgerTime>, counted: u64) -> Self {
         let calls = Calls::after(counted);
-        let (last, probe, series, doubted, is_stated, drift, has_news) = Default::default();
-        Self { limit, calls, granted_at, last, probe, series, doubted, is_stated, drift, has_news }
+        let (last, probe, history, doubted, is_stated, drift, has_news) = Default::default();
+        Self { limit, calls, granted_at, last, probe, history, doubted, is_stated, drift, has_news }
     }
 
     /// Notes a grant that takes a part of the budget.
@@ -118,9 +119,9 @@ impl BudgetTracker {
         let Revision { limiter, limit, now, reading, call } = *revision;
         let (mut budget, ignored) = (revision.budget(max_pause), limiter.ignored(limit));
         let before = ignored.iter().find(|it| it.size == Some(reading.limit)).copied();
-        let series = *self.series.insert(Series::with(self.series, revision));
+        let history = *self.history.insert(History::with(self.history, revision));
         self.is_stated = reading.identity == Identity::Stated;
-        revision.attribute(&budget, before, series)?;
+        revision.attribute(&budget, before, history)?;
         budget.ignored = ignored::after_use(ignored, reading.limit);
         self.calls.accept(limit, call, revision.counted());
 
