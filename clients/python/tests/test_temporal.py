@@ -427,4 +427,4 @@ def test_an_unsupported_or_missing_sdk_has_a_clear_error(version: str | None) ->
     error = ended.stderr.splitlines()[-1]
     assert "needs temporalio 1.19 or a later 1.x" in error
     assert version is None or f"the version is {version}" in error
-    assert "pip install 'turnstile-client[temporal]'" in error
+    assert "pip install 'temporalio>=1.19,<2'" in error

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 _OLDEST = (1, 19)
-_REMEDY = "install it with: pip install 'turnstile-client[temporal]'"
+_REMEDY = "install it with: pip install 'temporalio>=1.19,<2'"
 
 
 def _check_version() -> tuple[int, ...]:
