@@ -215,7 +215,7 @@ from turnstile.celery import TurnstileTask
 
 URL = os.environ["REDIS_URL"]
 app, client = Celery("tests", broker=URL, backend=URL, task_cls=TurnstileTask), Turnstile()
-keeps = pool.Occupant.may_stay
+keeps = pool.Occupant.may_wait_between_calls
 
 
 def keeps_on_a_busy_machine(*arguments):
@@ -225,7 +225,7 @@ def keeps_on_a_busy_machine(*arguments):
     return has_capacity
 
 
-pool.Occupant.may_stay = keeps_on_a_busy_machine
+pool.Occupant.may_wait_between_calls = keeps_on_a_busy_machine
 
 
 @app.task(name="echo")

@@ -10,7 +10,7 @@ from harness import PATIENCE, labels, until
 from turnstile import Connection, RateLimit, Turnstile
 from turnstile._jobs.alarm import Alarm
 from turnstile._jobs.job import Job
-from turnstile._jobs.room import Room
+from turnstile._jobs.worker_lanes import WorkerLanes
 
 FREED = 3
 
@@ -27,18 +27,18 @@ def test_the_grants_of_later_jobs_serve_an_older_one_or_return_to_the_limit(
     client: Turnstile, name: str, is_cancelled: bool
 ) -> None:
     limit = RateLimit(2 + FREED, 3600, delivery_bound_seconds=60)
-    connection, room, calls = Connection("job", name, rate_limit=limit), Room(), []
+    connection, lanes, calls = Connection("job", name, rate_limit=limit), WorkerLanes(), []
 
     async def call(job: str) -> None:
         await client.aio.throttle(connection, lambda: calls.append(job))
 
     async def later() -> None:
-        with Job(room=room).running():
+        with Job(worker_lanes=lanes).running():
             await call("later")
 
     async def main() -> None:
         blocker = await client.aio.acquire(connection, cost=FREED)
-        with Job(room=room).running():
+        with Job(worker_lanes=lanes).running():
             await call("older")
             await call("older")
             others = [asyncio.create_task(later()) for _ in range(FREED)]
@@ -46,7 +46,7 @@ def test_the_grants_of_later_jobs_serve_an_older_one_or_return_to_the_limit(
             # A grant that comes within a round trip is not offered.
             await asyncio.sleep(0.06)
             blocker.give_back()
-            (lane,) = room._lanes.values()
+            (lane,) = lanes._lanes.values()
             await until(lambda: len(lane._offers) == FREED or "later" in calls)
             if is_cancelled:
                 for other in others:
@@ -61,7 +61,7 @@ def test_the_grants_of_later_jobs_serve_an_older_one_or_return_to_the_limit(
     asyncio.run(asyncio.wait_for(main(), PATIENCE))
     assert calls == ["older"] * (2 + FREED)
     assert client.try_acquire(connection) is None
-    assert not room._lanes.values()
+    assert not lanes._lanes.values()
 
 
 class StayingJob(Job):

@@ -99,7 +99,7 @@ def test_endless_retries_end_with_a_wait_and_another_run(client, full, monkeypat
         with pytest.raises(TimeoutError):
             client.acquire(full, timeout=0.05)
     assert job.reason_to_rerun(None) is not None
-    assert Job(stored=job.hand_back()).handover.stays
+    assert Job(stored=job.hand_back()).handover.must_wait
 
 
 def test_a_dismissed_deferral_lets_the_job_complete(client: Turnstile, full: Connection) -> None:
@@ -172,4 +172,4 @@ def test_the_handover_is_small_and_forgets_no_request_id(count: int) -> None:
 @pytest.mark.parametrize("state", [None, 7, {"run": "x", "granted": [1], "stays": "yes"}])
 def test_a_damaged_handover_keeps_its_tickets(state: object) -> None:
     handover = Handover({"key": "ticket", "turnstile": state})
-    assert (handover.tickets, handover.run, handover.stays) == ({"key": "ticket"}, 0, False)
+    assert (handover.tickets, handover.run, handover.must_wait) == ({"key": "ticket"}, 0, False)

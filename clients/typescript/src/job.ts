@@ -1,10 +1,44 @@
 /**
- * The context in which an integration runs a job. Every request of any client in this context gets
- * the options of the job that its caller has left out.
+ * The job layer, which the BullMQ and Temporal integrations share.
  *
- * Promises: a run that Turnstile has interrupted never ends as a success, whatever its code does
- * with the error.
- * Must not: know a framework. Only `dismissDeferral` is part of the public API.
+ * A worker runs a fixed number of jobs concurrently, one in each *worker slot*. Jobs that wait for
+ * one rate limit could fill all worker slots and block unrelated work (head-of-line blocking). This
+ * layer instead *defers* such a job: the job goes back to the job system, and later runs again from
+ * the start. One execution of a job is a *run*, and has these steps:
+ *
+ * 1. The integration creates a `Job` and runs the user's code in the job's context. Requests of any
+ *    client inherit the job's niceness, tenant, scopes and label, unless the caller sets these
+ *    options.
+ * 2. For each call, the integration chooses the *patience*: how long the request may wait at a node
+ *    (`jobs/queue_state.ts`, `jobs/wait.ts`). A job has *begun* once a call was granted. A begun
+ *    job normally waits in the worker, because another run would repeat the job's calls.
+ * 3. If the wait would be longer, the node returns a deferral with a *ticket*, which preserves the
+ *    queue position. The deferral is *imposed* if the caller has set neither `maxWaitSeconds` nor
+ *    `deferAfterSeconds`. User code may swallow the unexpected error, so the layer records the
+ *    deferral, and fails further calls locally with a copy of the error, an *echo*
+ *    (`jobs/interruptions.ts`).
+ * 4. The integration *hands the job back* to the job system with a delay and a *handover*: the
+ *    tickets and other state for the next run (`jobs/handover.ts`).
+ * 5. Estimates go stale, so the next run may start long before the job's turn. The run first sends
+ *    a *poll*, a request for a new estimate, and is deferred again without running user code if the
+ *    turn is still far away (`jobs/poll.ts`). The protocol and the stored handover call a poll a
+ *    "look".
+ *
+ * Three mechanisms keep one backlog from taking over a worker. All work on *lanes*: fair-queuing
+ * flows of requests with the same connection, scopes, tenant and niceness.
+ *
+ * - Waiting capacity. One lane may use half of the waiting capacity that other lanes leave free,
+ *   and further jobs are deferred immediately (`jobs/worker_lanes.ts`).
+ * - Grant sharing. A job briefly *offers* a new grant to older jobs of the lane, so that begun jobs
+ *   finish before more jobs begin (`jobs/lane.ts`).
+ * - Admission control bounds the number of begun jobs. A Temporal worker *lends* the worker slot of
+ *   a waiting activity to another activity, and a first call needs a semaphore permit, a *seat*
+ *   (`temporal/seats.ts`). BullMQ cannot lend worker slots, so fewer jobs are admitted where jobs
+ *   wait long between calls (`jobs/admission.ts`).
+ *
+ * Promises: a run that Turnstile has interrupted never ends as a success, even if user code catches
+ * the error.
+ * Must not: depend on a job framework. Only `dismissDeferral` is part of the public API.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 
@@ -17,9 +51,9 @@ import type { CauseWatcher } from "./jobs/blocker.js";
 import { Deferral } from "./jobs/deferral.js";
 import { keyOf, parseHandover, type Handover, type UsedIds } from "./jobs/handover.js";
 import { ECHO_MS, Interruptions } from "./jobs/interruptions.js";
-import type { Member } from "./jobs/lane.js";
-import { Standing, type Call, type WaitPolicy } from "./jobs/standing.js";
-import type { Sender } from "./jobs/waiting_room.js";
+import type { LaneMember } from "./jobs/lane.js";
+import { QueueState, type Call, type WaitPolicy } from "./jobs/queue_state.js";
+import type { Sender } from "./jobs/worker_lanes.js";
 import type { Permit } from "./permit.js";
 import { parseRequest, type ParsedRequest } from "./request.js";
 import type { ParsedJobScoping } from "./scoping.js";
@@ -30,26 +64,26 @@ const JOB_HAS_ENDED = "its job has ended without ending it or handing it on";
 
 /** What an integration sets for one run of a job. `P` is the progress that the job can save. */
 export interface JobOptions<P = unknown> extends WaitPolicy {
-  /** Applies to requests that have no niceness in their options or their connection. */
+  /** The default for requests where neither the call nor the connection sets a niceness. */
   readonly niceness?: number | undefined;
-  /** The tenant of requests that have none, and the scopes that follow their own. */
+  /** The default tenant of requests, and the scopes to append to each request's scopes. */
   readonly scoping?: ParsedJobScoping | undefined;
-  /** Applies to requests that have no label. If it is too long, it loses its end. */
+  /** The default label of requests. A label that is too long is truncated. */
   readonly label?: string | undefined;
-  /** Ends the present waits of the job with its reason. Later calls, which clean up, are served. */
+  /** Aborts the job's current waits. Later calls are served, so that the job can clean up. */
   readonly cancellation?: AbortSignal | undefined;
   /** Watches the calls that have the niceness of the job. */
   readonly causeWatcher?: CauseWatcher | undefined;
   readonly deferEagerly?: boolean | undefined;
-  /** The handover of the former run, as it was stored. */
+  /** The stored handover of the previous run. */
   readonly handover?: unknown;
-  /** Returns the progress that the job has saved so far. It must not change afterwards. */
+  /** Returns an immutable snapshot of the progress that the job has saved so far. */
   readonly progress?: (() => P) | undefined;
-  /** Whether an error reports that the job has left this run by a means of its framework. */
+  /** Whether an error means that user code has moved the job through the framework's own API. */
   readonly hasMoved?: ((error: unknown) => boolean) | undefined;
   /** Called when the number of waiting requests rises from 0 to 1. */
-  readonly onWaitBegin?: ((member: Member) => void) | undefined;
-  /** Called when that number is 0 again, before the function of the last request runs. */
+  readonly onWaitBegin?: ((member: LaneMember) => void) | undefined;
+  /** Called when no request waits any more, before the function of the last request runs. */
   readonly onWaitEnd?: (() => void) | undefined;
 }
 
@@ -63,16 +97,16 @@ export interface Interrupted<P> {
   readonly kind: "deferred" | "aborted";
   /** The error of the deferral, or the reason of the abort. */
   readonly error: unknown;
-  /** Time after which the job should run again: shortly before its turn, or to look again. */
+  /** The delay of the next run: until shortly before the job's turn, or until the next poll. */
   readonly delaySeconds: number;
-  /** The same for a job that does not look again. */
+  /** The delay until shortly before the job's turn, for a job that does not poll. */
   readonly turnSeconds: number;
   readonly handover: Handover;
   /** Set if the code went on after the interruption. The next run must start from this progress. */
   readonly rollback: Rollback<P> | undefined;
 }
 
-/** The progress that a job had saved when it was interrupted. */
+/** The progress that a job had saved before the interruption. */
 export interface Rollback<P> {
   readonly progress: P;
 }
@@ -85,10 +119,13 @@ type Enter<T, R> = (request: ParsedRequest, start: Start<T>) => Promise<R>;
 
 const storage = new AsyncLocalStorage<Job>();
 
-/** Returns the job of the caller. Work that outlives its job has none, unless it is retried. */
+/**
+ * Returns the caller's job. Background work that outlives a run has no job, except for a short time
+ * after the job was handed back.
+ */
 export function currentJob(): Job | undefined {
   const job = storage.getStore();
-  return job?.isInCharge === true ? job : undefined;
+  return job?.ownsCalls === true ? job : undefined;
 }
 
 /**
@@ -105,36 +142,38 @@ export function dismissDeferral(error: unknown): boolean {
 
 /** One run of a job. */
 export class Job<P = unknown> {
-  /** Whether this run should wait in its worker, because the former one ignored its deferral. */
+  /** Whether this run should wait in the worker, because deferring the previous run was futile. */
   readonly mustWait: boolean;
-  /** Whether a former run has made calls that this one repeats. */
+  /** Whether a previous run has made calls that this one repeats. */
   readonly repeatsCalls: boolean;
   readonly #options: JobOptions<P>;
-  readonly #standing: Standing;
+  readonly #queueState: QueueState;
   readonly #label: string;
   readonly #usedIds: UsedIds;
   readonly #interruptions: Interruptions<P>;
   readonly #holds: OwnHold[] = [];
   readonly #waiting = new Map<ParsedRequest, Call>();
-  /** Ends the present waits. Later ones get a new controller. */
+  /** Aborts the current waits. Later waits get a new controller. */
   #abort = new AbortController();
   /** Set once the run may make no further call. Returns the error of such a call. */
   #refusal: (() => unknown) | undefined;
-  /** When that ends, so that code which retries forever can finish. */
+  /** When calls are accepted again, so that an endless retry loop can finish. */
   #refusesUntil = 0;
   #isHandedBack = false;
   #isRunning = false;
 
   constructor(options: JobOptions<P>) {
-    const { tickets, usedIds, mustWait, repeatsCalls, look } = parseHandover(options.handover);
+    const { tickets, usedIds, mustWait, repeatsCalls, pollTarget } = parseHandover(
+      options.handover,
+    );
     this.mustWait = mustWait;
     this.repeatsCalls = repeatsCalls;
     const run = {
       isRunning: () => this.#isRunning,
-      mayDefer: () => this.#isRunning && !this.#interruptions.wasOutlasted,
+      mayDefer: () => this.#isRunning && !this.#interruptions.wasIgnored,
       hasOpenCall: () => [...this.#waiting.values()].some(({ wait }) => !wait.isDeferred),
     };
-    this.#standing = new Standing(options, run, { tickets, look });
+    this.#queueState = new QueueState(options, run, { tickets, pollTarget });
     this.#options = options;
     this.#label = cutToText(options.label ?? "");
     this.#usedIds = usedIds;
@@ -142,10 +181,10 @@ export class Job<P = unknown> {
   }
 
   /**
-   * Whether calls in the context of this run belong to it. That ends some time after it is handed
-   * back, because a timer or a pool that it has started may serve the whole process.
+   * Whether calls in this async context belong to the run. The run lets go `ECHO_MS` after being
+   * handed back, because a timer or a pool started by the run may serve the whole process.
    */
-  get isInCharge(): boolean {
+  get ownsCalls(): boolean {
     return this.#isRunning || (this.#isHandedBack && clock.now() < this.#refusesUntil);
   }
 
@@ -153,29 +192,29 @@ export class Job<P = unknown> {
     return this.#options.scoping;
   }
 
-  /** Number of requests that got their slot in this run. */
+  /** The number of requests granted in this run. */
   get calls(): number {
-    return this.#standing.calls;
+    return this.#queueState.calls;
   }
 
-  /** The lanes in which it has asked or looked. */
-  get members(): Iterable<Member> {
-    return this.#standing.members.values();
+  /** The run's membership in each lane where the run has sent a request or a poll. */
+  get members(): Iterable<LaneMember> {
+    return this.#queueState.members.values();
   }
 
-  /** Set while the run is interrupted. Later progress may skip work, so it is not safe to store. */
+  /** Set while the run is interrupted. Later progress may skip work, and must not be stored. */
   get rollback(): Rollback<P> | undefined {
     const { first } = this.#interruptions;
     return first && { progress: first.progress as P };
   }
 
-  /** What the next run needs if this one ends now. */
+  /** The state that the next run needs if the current run ends now. */
   get handover(): Handover {
     const usedIds = this.#usedIds.toString();
     return {
-      tickets: Object.fromEntries(this.#standing.tickets),
+      tickets: Object.fromEntries(this.#queueState.tickets),
       ...(usedIds !== "" && { usedIds }),
-      ...(this.#interruptions.wasOutlasted && { mustWait: true }),
+      ...(this.#interruptions.wasIgnored && { mustWait: true }),
       ...(this.mustWait && this.calls === 0 && { mustWait: true }),
     };
   }
@@ -194,17 +233,17 @@ export class Job<P = unknown> {
     } finally {
       this.#isRunning = false;
       unwatch?.();
-      this.#standing.leave();
+      this.#queueState.leave();
       for (const hold of this.#holds.splice(0)) hold.lose(JOB_HAS_ENDED);
     }
   }
 
-  /** Runs the code of the job, and returns what the integration must report. It never rejects. */
+  /** Runs the job's code, and returns the outcome for the integration to report. Never rejects. */
   settle<T>(fn: () => T): Promise<Outcome<Awaited<T>, P>> {
     return this.run(async () => {
       let ending: Ending<Awaited<T>>;
       try {
-        if (this.#standing.looks) await this.#lookAgain();
+        if (this.#queueState.hasPollTarget) await this.#pollBeforeRun();
         ending = { kind: "returned", value: await fn() };
       } catch (error) {
         ending = { kind: "failed", error };
@@ -218,9 +257,9 @@ export class Job<P = unknown> {
     this.#endCalls(reason, () => reason);
   }
 
-  /** Lets the waiting calls ask again, because their patience has changed. */
-  reconsider(): void {
-    for (const { wait } of this.#waiting.values()) wait.reconsider();
+  /** Resends the waiting requests, because the job's patience has changed. */
+  resend(): void {
+    for (const { wait } of this.#waiting.values()) wait.resend();
   }
 
   /** Forgets an imposed deferral. Returns whether `error` is one, or was caused by one. */
@@ -229,8 +268,9 @@ export class Job<P = unknown> {
   }
 
   /**
-   * Adds a hold that the job's code must end or hand on. Otherwise it is lost when the job ends.
-   * Its places are not freed before its end or that of its lease, because its call may still run.
+   * Tracks a hold that the job's code must end or hand on. Otherwise the hold is marked as lost
+   * when the job ends. The call may still be running then, so the concurrency slots stay taken
+   * until the hold is ended or the lease expires.
    */
   own(hold: Hold): void {
     if (!(hold instanceof OwnHold)) return;
@@ -246,27 +286,29 @@ export class Job<P = unknown> {
     sender: Sender,
   ): Promise<Awaited<T>> {
     const asked = parseRequest(connection, options, this.scoping);
-    // The call may have to ask again after its wait.
+    // The request may be parsed again after the wait, when the caller may have changed the objects.
     connection = snapshotConnection(connection);
     options = snapshot(options);
     const key = keyOf(asked);
     const refusal =
       this.#refuse() ?? this.#interruptions.echo(this.#defersAllCalls ? undefined : key);
     if (refusal !== undefined) return await failSoon(refusal, asked);
-    const ticket = asked.ticket === undefined ? this.#standing.tickets.get(key) : undefined;
+    const ticket = asked.ticket === undefined ? this.#queueState.tickets.get(key) : undefined;
     const filled = this.#fill(connection, options, ticket);
     let request = this.#usedIds.renew(parseRequest(connection, filled, this.scoping));
     const { causeWatcher } = this.#options;
     if (causeWatcher && (options.niceness ?? connection.niceness) === undefined)
       request = { ...request, causeWatcher };
-    const isPatient = asked.maxWaitNanos === undefined && asked.deferAfterNanos === undefined;
-    const holding = isPatient ? this.#standing.holdBack(request, sender) : undefined;
-    const held = holding && (await holding);
-    if (held !== undefined && this.#isRunning) {
-      this.#interruptions.addDeferral(key, held);
-      throw held.error;
+    const isUnbounded = asked.maxWaitNanos === undefined && asked.deferAfterNanos === undefined;
+    const pendingRejection = isUnbounded
+      ? this.#queueState.checkAdmission(request, sender)
+      : undefined;
+    const rejection = pendingRejection && (await pendingRejection);
+    if (rejection !== undefined && this.#isRunning) {
+      this.#interruptions.addDeferral(key, rejection);
+      throw rejection.error;
     }
-    const call = this.#standing.call(request, options, sender);
+    const call = this.#queueState.call(request, options, sender);
     const end = this.#beginWait(asked, call);
     try {
       return await call.wait.run((permit) => {
@@ -283,11 +325,14 @@ export class Job<P = unknown> {
       // A process that shuts down may close its client before its jobs have ended.
       if (error instanceof ClosedError) this.#interruptions.addAbort(error);
       if (error instanceof UnavailableError) this.#usedIds.add(asked);
-      if (options.signal?.aborted === true && call.hasStayed())
-        this.#interruptions.addDeferral(key, Deferral.blind("the call was aborted in its wait"));
+      if (options.signal?.aborted === true && call.exceededBriefWait())
+        this.#interruptions.addDeferral(
+          key,
+          Deferral.withoutTicket("the call was aborted in its wait"),
+        );
       const deferral = call.deferralOf(error);
-      if (deferral === undefined || !isPatient) throw error;
-      // The job has ended without this call, so no later run would make it.
+      if (deferral === undefined || !isUnbounded) throw error;
+      // The job has already ended, so no later run would make the call.
       if (!this.#isRunning && call.wait.patience !== undefined)
         return await this.wait(connection, options, start, sender);
       this.#interruptions.addDeferral(key, deferral);
@@ -313,7 +358,7 @@ export class Job<P = unknown> {
       label: options.label ?? this.#label,
     });
     return await enter(request, (permit) => {
-      this.#standing.calls += 1;
+      this.#queueState.calls += 1;
       this.#usedIds.add(asked);
       return start(permit);
     });
@@ -339,14 +384,14 @@ export class Job<P = unknown> {
     };
   }
 
-  async #lookAgain(): Promise<void> {
-    const found = await this.#standing.lookAgain(this.#abort.signal);
+  async #pollBeforeRun(): Promise<void> {
+    const found = await this.#queueState.pollBeforeRun(this.#abort.signal);
     if (found === undefined) return;
-    this.#interruptions.addDeferral(...found);
-    throw found[1].error;
+    this.#interruptions.addDeferral(found.key, found.deferral);
+    throw found.deferral.error;
   }
 
-  /** Returns the error for a call after the end of all calls, and records it. */
+  /** Records and returns the error for a call that follows `stop` or the hand-back. */
   #refuse(): unknown {
     if (this.#refusal === undefined || clock.now() >= this.#refusesUntil) return undefined;
     const error = this.#refusal();
@@ -360,7 +405,7 @@ export class Job<P = unknown> {
     this.#endWaits(reason);
   }
 
-  /** The result ends the wait. */
+  /** Registers a waiting call, and returns a function that unregisters the call. */
   #beginWait(request: ParsedRequest, call: Call): () => void {
     this.#waiting.set(request, call);
     if (this.#waiting.size === 1 && this.#isRunning) this.#options.onWaitBegin?.(call.member);
@@ -374,7 +419,7 @@ export class Job<P = unknown> {
   #endWaits(reason: unknown): void {
     if (this.#waiting.size === 0) return;
     this.#interruptions.addAbort(reason);
-    // Their grants may be on their way.
+    // A node may already have granted the aborted requests.
     for (const request of this.#waiting.keys()) this.#usedIds.add(request);
     const abort = this.#abort;
     this.#abort = new AbortController();
@@ -395,19 +440,19 @@ export class Job<P = unknown> {
     const rollback = record.hasPropagated(thrown) ? undefined : this.rollback;
     this.#isHandedBack = true;
     this.#endCalls(error, () => deferral?.echo().error ?? error);
-    const { delaySeconds = 0, turnSeconds = 0, look } = deferral ?? {};
+    const { delaySeconds = 0, turnSeconds = 0, pollTarget } = deferral ?? {};
     return {
       kind: deferral === undefined ? "aborted" : "deferred",
       error,
       delaySeconds,
       turnSeconds,
-      handover: { ...this.handover, ...(look && { look }) },
+      handover: { ...this.handover, ...(pollTarget && { look: pollTarget }) },
       rollback,
     };
   }
 }
 
-/** Fails a request without a node. A loop that retries it must not starve the event loop. */
+/** Fails a request locally, after yielding so that a retry loop cannot starve the event loop. */
 async function failSoon(error: unknown, { signal }: ParsedRequest): Promise<never> {
   await nextTurn();
   signal?.throwIfAborted();

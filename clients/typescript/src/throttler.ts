@@ -11,7 +11,7 @@ import { holdForCaller, permitForCaller } from "./dropped.js";
 import { throttleError } from "./errors.js";
 import { parsePermitText, type Hold } from "./hold.js";
 import { currentJob } from "./job.js";
-import type { Sender } from "./jobs/waiting_room.js";
+import type { Sender } from "./jobs/worker_lanes.js";
 import { outerCalls } from "./nesting/outer_call.js";
 import type { Permit } from "./permit.js";
 import {

@@ -3,9 +3,9 @@
 >>> from celery import Celery
 >>> app = Celery("imports", task_cls=TurnstileTask)
 
-Promises: a deferred task keeps its message, its place in a chain or chord, and its count of
-retries. It is sent to the broker before the message of its current run is given up. A task that
-swallows a deferral runs again all the same.
+Promises: a deferred task keeps the message, the position in a chain or chord, and the retry count.
+The next message is sent to the broker before the current message is given up. A task that swallows
+a deferral still runs again.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from ._process import flush_holds
 
 _OLDEST_VERSION, _FIRST_UNSUPPORTED_VERSION = (5, 4), (6, 0)
 _REQUIREMENT = "turnstile.celery needs Celery 5.4 or a later 5.x"
-_REMEDY = "pip install 'turnstile-client[celery]'"
+_REMEDY = "pip install 'celery>=5.4,<6'"
 
 try:
     import celery
@@ -62,7 +62,7 @@ def _inherited_headers(task_id: str | None, nesting: int | None) -> dict[str, ob
     if task is None or not headers_of(request := task.request):
         return {}
     if task_id == request.id and (nesting or 0) == request.replaced_task_nesting:
-        # A retry or a deferral has the headers of its former run.
+        # A retry or a deferral has the headers of its previous run.
         return {}
     run = TaskRun.of(request)
     is_replacement = run is not None and run.is_replacing
@@ -95,7 +95,7 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
     ``turnstile_niceness`` of a message replaces it, also in the later tasks of its canvas.
     """
     inherits: bool = True
-    """Whether the task takes the niceness and the scoping of the task that has caused it."""
+    """Whether the task inherits the niceness and the scoping of the parent task."""
     defer_after: float = DefaultSeconds(0)
     """The longest time for which a first call waits in the worker, in seconds. It is at least 0.25
     after the task has returned, and at most half of what is left of the task's time limit.
@@ -105,12 +105,12 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
     wait in the worker, so that tasks keep their order.
     """
     defer_eagerly: bool = False
-    """Whether a task also leaves its slot where that repeats its calls, or changes the order of
-    tasks with a concurrency of 1.
+    """Whether a task also gives up the worker slot where a deferral repeats calls, or changes the
+    order of tasks with a concurrency of 1.
     """
     return_queue: str | None = None
-    """The queue to which deferred tasks are sent; workers must consume it. Default: the task's own
-    queue, where it can miss its turn behind a backlog of new tasks.
+    """The queue for deferred tasks, which workers must consume. Default: the task's own queue,
+    where the task can miss its turn behind a backlog of new tasks.
     """
     max_countdown: float | None = None
     """The longest time for which a deferred task stays away, in seconds. Redis and RabbitMQ keep
@@ -144,7 +144,7 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
         celery.Task.backend.fset(self, backend)
 
     def __call__(self, *args: Any, **kwargs: Any) -> Any:
-        """Runs the task. If it is called like a function, it is a part of its caller."""
+        """Runs the task. A task that is called like a function belongs to the caller's run."""
         if self.request.called_directly or TaskRun.of(self.request) is not None:
             return super().__call__(*args, **kwargs)
         run = self._begin_run(args, kwargs)
@@ -153,7 +153,7 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
         is_default = getattr(inherited, "__func__", None) is celery.Task.__call__
         try:
             with run.running():
-                run.look_again()
+                run.poll_before_run()
                 result = (self.run if is_default else inherited)(*args, **kwargs)
         except Exception as error:
             run.finish(error)
@@ -176,9 +176,9 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
 
     def scoping(self, *args: Any, **kwargs: Any) -> Mapping[str, object] | None:
         """Returns the tenant and the scopes of a run, such as ``{"fairnessKey": "acme", "scopes":
-        {"jira": [Scope("site/acme")]}}``. Override it to derive them from the task's arguments. The
-        header ``turnstile_scoping`` of a message replaces it. With ``None``, the run has that
-        header of the task that has caused it.
+        {"jira": [Scope("site/acme")]}}``. Override this method to derive both from the task's
+        arguments. A message's ``turnstile_scoping`` header takes precedence. With ``None``, the run
+        inherits the header of the parent task.
         """
         return None
 
@@ -193,9 +193,9 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
         max_retries: int | None = None,
         **options: Any,
     ) -> Any:
-        """Same as Celery's, unless the run was deferred, as with ``autoretry_for=[Exception]``.
-        The task then keeps its place and its retries, and returns at its turn. New arguments count
-        only in the handler of its first deferral.
+        """Same as Celery's, unless the run was deferred, as with ``autoretry_for=[Exception]``. The
+        task then keeps the queue position, uses no retry, and returns at its turn. New arguments
+        count only in the handler of the run's first deferral.
         """
         run = TaskRun.of(self.request)
         if run is None:
@@ -208,7 +208,7 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
         try:
             retry = super().retry(args, kwargs, exc, throw, eta, countdown, max_retries, **options)
         except Retry:
-            # The next run is on its way, so a later call of this one waits.
+            # The next run is already queued, so further calls of the current run must wait.
             run.can_run_again = False
             raise
         run.can_run_again = False
@@ -233,7 +233,7 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
             run.is_replacing = False
 
     def delay_on_commit(self, *args: Any, **kwargs: Any) -> Any:
-        """Same as in Celery's class for Django, which this class takes the place of."""
+        """Same as in Celery's ``DjangoTask``, which this class replaces."""
         return self._of_django("delay_on_commit")(*args, **kwargs)
 
     def apply_async_on_commit(self, *args: Any, **kwargs: Any) -> Any:

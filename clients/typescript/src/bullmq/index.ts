@@ -1,6 +1,6 @@
 /**
- * The integration with BullMQ: a job that would wait for long gives its worker back, and keeps its
- * place in the queue of its connection.
+ * The integration with BullMQ: a job that faces a long wait frees the worker slot, and keeps its
+ * queue position at the node. `../job.ts` has the overview and the terms.
  */
 import type { Job as BullJob } from "bullmq";
 
@@ -28,8 +28,8 @@ export interface ProcessorOptions<J = BullJob> {
    */
   deferAfterSeconds?: number | undefined;
   /**
-   * Whether a job also leaves its slot where that repeats its calls, or changes the order of jobs
-   * with a concurrency of 1. Default: false.
+   * Whether a job also gives up the worker slot where a deferral repeats calls, or changes the
+   * order of jobs with a concurrency of 1. Default: false.
    */
   deferEagerly?: boolean | undefined;
   /**
@@ -59,7 +59,7 @@ export function withTurnstile<J extends QueueJob = BullJob, R = unknown>(
   const shared: ProcessorState = {};
   // BullMQ creates a signal only for a processor with three parameters.
   return async function (this: unknown, job, token, signal) {
-    // It comes first, so that the functions in the options do not see the handover.
+    // Remove the handover from the job's data before the callbacks in the options see the job.
     const data = new JobData(job);
     const run = new Run(job, data, {
       niceness: niceness?.(job) ?? priorityOf(job),
@@ -74,7 +74,7 @@ export function withTurnstile<J extends QueueJob = BullJob, R = unknown>(
   };
 }
 
-/** `priority` follows `changePriority`. The job of a sandboxed processor may lack it. */
+/** `job.priority` reflects `changePriority`, but may be missing in a sandboxed processor. */
 function priorityOf(job: QueueJob): number | undefined {
   return job.priority ?? job.opts.priority;
 }

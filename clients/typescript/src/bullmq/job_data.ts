@@ -1,12 +1,12 @@
 /**
- * Keeps the handover of a deferred job in its data, the only part of a job that BullMQ lets a worker
- * change without an event. The processor sees the data as it was added.
+ * Stores the handover of a deferred job in `job.data`, the only part of a job that BullMQ lets a
+ * worker change without an event. The processor sees the data without the handover.
  */
 import { parseHandover, type Handover } from "../jobs/handover.js";
 
 const KEY = "__turnstile";
 
-/** The parts of a job that are needed. The class of BullMQ would not match that of another copy. */
+/** The part of a job in use here. BullMQ's class would not match across two installed copies. */
 export interface QueueJob {
   data: unknown;
   readonly id?: string | undefined;
@@ -23,13 +23,15 @@ type Fields = Record<string, unknown>;
 
 /** The data of a job during one run. */
 export class JobData {
-  /** The handover of the former run. Any producer can write it, so it may have any shape. */
-  readonly former: Fields | undefined;
+  /**
+   * The handover of the previous run. Any producer can write job data, so the shape is unchecked.
+   */
+  readonly previous: Fields | undefined;
   /** The data at the beginning of the run. */
   readonly firstJson: string;
   readonly #job: QueueJob;
   readonly #update: (data: unknown) => Promise<void>;
-  /** The data as it is stored, or `undefined` if it has a handover. */
+  /** The stored JSON, or `undefined` if the stored data includes a handover. */
   #stored: string | undefined;
 
   /** Takes the handover out of `job.data`. */
@@ -40,7 +42,7 @@ export class JobData {
     if (isFields(stored) && isFields(stored[KEY])) {
       const { [KEY]: handover, ...rest } = stored;
       // A repeatable job, or a dashboard, copies the data into a new job.
-      if ((handover["jobId"] ?? job.id) === job.id) this.former = handover;
+      if ((handover["jobId"] ?? job.id) === job.id) this.previous = handover;
       job.data = "data" in handover ? handover["data"] : rest;
     }
     this.firstJson = toJson(job.data);
@@ -70,7 +72,7 @@ export class JobData {
 
 /** Returns the id of the lane in which the job with this stored data is deferred. */
 export function laneOf(data: unknown): string | undefined {
-  return isFields(data) ? parseHandover(data[KEY]).look?.lane : undefined;
+  return isFields(data) ? parseHandover(data[KEY]).pollTarget?.lane : undefined;
 }
 
 export function toJson(data: unknown): string {

@@ -1,29 +1,29 @@
 /**
  * The progress that a processor saves during one run, by `updateData` and `updateProgress`.
  *
- * Promises: progress that is saved after an interruption stays in memory until it is known to
- * count. Code that has swallowed a deferral saves that it is past a call which it has not made.
+ * Promises: progress saved after an interruption is buffered in memory until known to be safe. Code
+ * that has swallowed a deferral would otherwise record a skipped call as done.
  */
 import type { Handover } from "../jobs/handover.js";
 import { toJson, type JobData, type QueueJob } from "./job_data.js";
 
-/** The data that the processor has saved. Later changes in memory are not part of it. */
+/** A snapshot of the data that the processor has saved. */
 export interface Checkpoint {
   readonly json: string;
   /** Number of calls that the run had made by then. */
   readonly calls: number;
 }
 
-/** The parts of a run that decide whether its progress counts. */
+/** The part of `Job` that decides whether progress is safe to store. */
 export interface RunState {
   readonly calls: number;
   readonly rollback: { readonly progress: Checkpoint } | undefined;
 }
 
-/** How a run leaves a job that must run again. */
-export interface Departure {
+/** The state to store for a job that must run again. */
+export interface Rerun {
   readonly handover: Handover;
-  /** Whether the next run must wait in its worker, whatever this one has saved. */
+  /** Whether the next run must wait in the worker, regardless of the saved progress. */
   readonly mustWait: boolean;
 }
 
@@ -33,7 +33,7 @@ export class Progress {
   readonly #data: JobData;
   readonly #run: RunState;
   #latest: Checkpoint;
-  /** Makes the newest call of `updateProgress` that was held back. */
+  /** Performs the newest buffered call of `updateProgress`. */
   #report: (() => Promise<unknown>) | undefined;
   #isHandedBack = false;
 
@@ -42,20 +42,20 @@ export class Progress {
     this.#run = run;
     this.#latest = { json: data.firstJson, calls: 0 };
     intercept(job, "updateData", async (_, value) => {
-      const former = this.#latest;
+      const previous = this.#latest;
       const latest = (this.#latest = { json: toJson(value), calls: run.calls });
       job.data = value;
-      if (this.#holdsBack) return;
+      if (this.#isBuffering) return;
       try {
         await data.update(value);
       } catch (error) {
-        if (this.#latest === latest) this.#latest = former;
+        if (this.#latest === latest) this.#latest = previous;
         throw error;
       }
     });
     intercept(job, "updateProgress", async (update, value) => {
       this.#report = undefined;
-      if (!this.#holdsBack) return await update(value);
+      if (!this.#isBuffering) return await update(value);
       const copy: unknown = JSON.parse(toJson(value));
       this.#report = () => update(copy);
       Object.assign(job, { progress: value });
@@ -71,13 +71,13 @@ export class Progress {
     return this.#isHandedBack;
   }
 
-  get #holdsBack(): boolean {
+  get #isBuffering(): boolean {
     return this.#isHandedBack || this.#run.rollback !== undefined;
   }
 
-  /** Whether a run that began with this progress would repeat calls of the present one. */
+  /** Whether resuming from a checkpoint would repeat calls of the current run. */
   repeatsCallsFrom({ json, calls }: Checkpoint): boolean {
-    // A job that saves the same data in each run does not continue from it.
+    // Unchanged data is not progress: the next run would start at the same point.
     return this.#run.calls > (json === this.#data.firstJson ? 0 : calls);
   }
 
@@ -87,14 +87,14 @@ export class Progress {
   }
 
   /**
-   * Stores the progress that counts: that of `rollback`, or else the latest. Without `departure`,
-   * it removes the handover, so that a retry makes new requests.
+   * Stores the progress of `rollback`, or else the latest progress. Without `rerun`, the handover
+   * is removed, so that a retry makes new requests.
    */
-  async store(rollback: RunState["rollback"], departure?: Departure): Promise<void> {
+  async store(rollback: RunState["rollback"], rerun?: Rerun): Promise<void> {
     const checkpoint = rollback?.progress ?? this.#latest;
-    const handover = departure && {
-      ...departure.handover,
-      repeatsCalls: departure.mustWait || this.repeatsCallsFrom(checkpoint),
+    const handover = rerun && {
+      ...rerun.handover,
+      repeatsCalls: rerun.mustWait || this.repeatsCallsFrom(checkpoint),
     };
     const report = rollback === undefined ? this.#report : undefined;
     this.#report = undefined;
@@ -103,7 +103,7 @@ export class Progress {
   }
 }
 
-/** Replaces a method of a job, if this version of BullMQ has it. `replacement` gets the original. */
+/** Replaces a method of a job, if the method exists. `replacement` gets the original method. */
 export function intercept(
   job: QueueJob,
   name: string,

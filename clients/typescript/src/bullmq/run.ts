@@ -5,7 +5,7 @@ import { clock } from "../clock.js";
 import { ClosedError, type DeferredError } from "../errors.js";
 import { Job, type Interrupted, type JobOptions } from "../job.js";
 import { Deferral } from "../jobs/deferral.js";
-import type { Member } from "../jobs/lane.js";
+import type { LaneMember } from "../jobs/lane.js";
 import { ROUND_TRIP_MS } from "../jobs/wait.js";
 import type { JobData, QueueJob } from "./job_data.js";
 import { intercept, Progress, type Checkpoint } from "./progress.js";
@@ -16,7 +16,7 @@ const MOVES = ["moveToDelayed", "moveToWait", "moveToWaitingChildren"];
 /** The errors by which a processor reports such a move. */
 const MOVED = new Set(["DelayedError", "WaitingError", "WaitingChildrenError"]);
 
-/** A worker that takes jobs for longer than this after its client was closed is not shutting down. */
+/** A worker that still takes jobs this long after the client was closed is not shutting down. */
 const SHUTDOWN_SECONDS = 5;
 
 const DEFAULT_DEFER_AFTER_SECONDS = 2;
@@ -42,7 +42,7 @@ export class Run {
   readonly #worker: WorkerState;
   readonly #deferAfterSeconds: number;
   readonly #isEager: boolean;
-  /** Whether jobs that run one after the other stay in their order. */
+  /** Whether sequential jobs wait in the worker, because deferrals could reorder the jobs. */
   readonly #keepsOrder: boolean;
   #hasBegunCode = false;
   readonly #shared: ProcessorState;
@@ -59,12 +59,12 @@ export class Run {
     this.#run = new Job({
       ...ofJob,
       label: labelOf(job),
-      handover: data.former,
+      handover: data.previous,
       progress: () => this.#progress.latest,
-      room: this.#worker.room,
+      workerLanes: this.#worker.workerLanes,
       deferAfterSeconds: (member) => this.#patienceOf(member),
       admission: this.#worker.admission,
-      briefSeconds: () => {
+      briefWaitSeconds: () => {
         const mayRunAgain = (this.#run.calls === 0 || this.#isEager) && !this.#mustWait;
         return mayRunAgain ? this.#deferAfterSeconds : Infinity;
       },
@@ -97,7 +97,7 @@ export class Run {
     });
     this.#worker.jobs.delete(this.#run);
     for (const member of this.#run.members) {
-      this.#worker.sleepers.remove(member.lane, this.#job);
+      this.#worker.deferredJobs.remove(member.lane, this.#job);
       if (member.hasBegun && outcome.kind !== "deferred") this.#wakeNext(member);
     }
     if (outcome.kind === "returned" || outcome.kind === "failed") {
@@ -116,39 +116,43 @@ export class Run {
     throw outcome.error instanceof Error ? outcome.error : new Error(String(outcome.error));
   }
 
-  /** Otherwise a job whose calls never fit into one run would repeat its first calls forever. */
+  /** Whether to wait in the worker, so that a job cannot repeat the same first calls forever. */
   get #mustWait(): boolean {
     return this.#run.repeatsCalls || this.#run.mustWait;
   }
 
-  #patienceOf(member: Member): number | undefined {
-    if (!this.#stays(member))
-      return member.hasBegun || this.#worker.hasRoomFor(member) ? this.#deferAfterSeconds : 0;
+  #patienceOf(member: LaneMember): number | undefined {
+    if (!this.#waitsInWorker(member))
+      return member.hasBegun || this.#worker.hasCapacityFor(member) ? this.#deferAfterSeconds : 0;
     const seconds = Math.max(this.#worker.secondsLeft, this.#deferAfterSeconds);
     return seconds === Infinity ? undefined : seconds;
   }
 
-  /** Whether a call waits as it would without the integration, until the worker closes. */
-  #stays(member: Member): boolean {
+  /** Whether a call waits in the worker until the worker closes, as without the integration. */
+  #waitsInWorker(member: LaneMember): boolean {
     const worker = this.#worker;
     if (this.#hasBegunCode && (this.#isEager ? this.#mustWait : this.#run.mustWait)) return true;
     if (this.#run.calls === 0)
       return this.#keepsOrder && (worker.concurrency === 1 || member.isSerial);
     if (!this.#isEager) return true;
-    const hasRoom = worker.hasRoomFor(member) || (member.hasBegun && worker.keeps(member));
-    return hasRoom && this.#progress.repeatsCallsFrom(this.#progress.latest);
+    const hasCapacity =
+      worker.hasCapacityFor(member) || (member.hasBegun && worker.mayWaitBetweenCalls(member));
+    return hasCapacity && this.#progress.repeatsCallsFrom(this.#progress.latest);
   }
 
-  #onAnswer(member: Member, seconds: number, deferral?: DeferredError): void {
+  #onAnswer(member: LaneMember, seconds: number, deferral?: DeferredError): void {
     if (deferral !== undefined || member.hasBegun) return;
-    this.#worker.sleepers.remove(member.lane, this.#job);
+    this.#worker.deferredJobs.remove(member.lane, this.#job);
     if (seconds * 1000 < ROUND_TRIP_MS) this.#wakeNext(member);
   }
 
-  /** There may be room, unless another job of the lane waits for it, or the lane has its share. */
-  #wakeNext({ lane }: Member): void {
-    if (lane.waiting > 0 || this.#worker.admission.obstacleOf(lane.id) !== undefined) return;
-    void this.#worker.sleepers.wake(lane, this.#job);
+  /**
+   * Wakes a deferred job because the limit may have capacity, unless another job of the lane
+   * already waits, or admission control would reject the job.
+   */
+  #wakeNext({ lane }: LaneMember): void {
+    if (lane.waiting > 0 || this.#worker.admission.blockingLaneOf(lane.id) !== undefined) return;
+    void this.#worker.deferredJobs.wake(lane, this.#job);
   }
 
   /** A client that stays closed is a mistake in the program, which must show as failed jobs. */
@@ -164,11 +168,11 @@ export class Run {
     await this.#progress.store(rollback, { handover, mustWait: this.#mustWait });
     await this.#delay(dueAt);
     for (const { lane } of this.#run.members)
-      if (lane.id === handover.look?.lane) this.#worker.sleepers.add(lane, this.#job);
+      if (lane.id === handover.look?.lane) this.#worker.deferredJobs.add(lane, this.#job);
     throw new DelayedError();
   }
 
-  /** The data cannot be changed safely after a move, so a handover must be stored before it. */
+  /** Stores the handover before a move, because the data cannot be changed safely afterwards. */
   async #prepareMove(): Promise<void> {
     if (this.#progress.isHandedBack) return;
     const { rollback, handover } = this.#run;
@@ -190,7 +194,7 @@ function hasMoved(error: unknown): boolean {
   return error instanceof Error && MOVED.has(error.name);
 }
 
-/** The id comes last, because a long label loses its end. */
+/** Returns the job's label. The id comes last, because a long label is truncated. */
 function labelOf({ name = "job", queueName = "", id = "" }: QueueJob): string {
   return `${name} in ${queueName}/${id}`;
 }

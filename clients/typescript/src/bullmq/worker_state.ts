@@ -1,13 +1,13 @@
-/** What the jobs of one worker share, and how many of its slots they may occupy while they wait. */
+/** The state that the jobs of one BullMQ worker share, including the bounds on waiting jobs. */
 import { clock } from "../clock.js";
 import type { Job } from "../job.js";
 import { Admission } from "../jobs/admission.js";
-import type { Member } from "../jobs/lane.js";
-import { WaitingRoom } from "../jobs/waiting_room.js";
+import type { LaneMember } from "../jobs/lane.js";
+import { WorkerLanes } from "../jobs/worker_lanes.js";
 import type { QueueJob } from "./job_data.js";
-import { Sleepers } from "./sleepers.js";
+import { DeferredJobs } from "./deferred_jobs.js";
 
-/** The part of the slots that `keeps` allows. */
+/** With `deferEagerly`, the fraction of worker slots in which jobs may wait between calls. */
 const BEGUN_SHARE = 0.75;
 /** How long a job that has begun still waits in a worker that closes. Kubernetes allows 30 s. */
 const CLOSING_SECONDS = 20;
@@ -23,10 +23,10 @@ const states = new WeakMap<object, WorkerState>();
 const SANDBOX = {};
 
 export class WorkerState {
-  readonly room = new WaitingRoom();
+  readonly workerLanes = new WorkerLanes();
   readonly admission = new Admission(() => this.concurrency);
-  readonly sleepers = new Sleepers();
-  readonly jobs = new Set<Pick<Job, "reconsider">>();
+  readonly deferredJobs = new DeferredJobs();
+  readonly jobs = new Set<Pick<Job, "resend">>();
   readonly #worker: QueueWorker;
   #closingAt = Infinity;
 
@@ -41,7 +41,7 @@ export class WorkerState {
     this.#worker = worker;
     worker.once?.("closing", () => {
       this.#closingAt = clock.now();
-      for (const job of this.jobs) job.reconsider();
+      for (const job of this.jobs) job.resend();
     });
   }
 
@@ -50,14 +50,14 @@ export class WorkerState {
     return Math.max(CLOSING_SECONDS - (clock.now() - this.#closingAt) / 1000, 0);
   }
 
-  /** Whether a job may wait briefly. The last slot stays free, unless it is the only one. */
-  hasRoomFor(member: Member): boolean {
-    return this.room.hasRoomFor(member, Math.max(this.concurrency - 1, 1));
+  /** Whether a job may wait briefly. A worker with several slots keeps one slot free. */
+  hasCapacityFor(member: LaneMember): boolean {
+    return this.workerLanes.hasCapacityFor(member, Math.max(this.concurrency - 1, 1));
   }
 
-  /** With `deferEagerly`: whether a job may stay between two calls of one lane. */
-  keeps(member: Member): boolean {
-    return this.room.waitingBeside(member) < Math.floor(this.concurrency * BEGUN_SHARE);
+  /** With `deferEagerly`: whether a job may keep the worker slot between calls of one lane. */
+  mayWaitBetweenCalls(member: LaneMember): boolean {
+    return this.workerLanes.otherWaiters(member) < Math.floor(this.concurrency * BEGUN_SHARE);
   }
 
   get concurrency(): number {

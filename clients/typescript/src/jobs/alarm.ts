@@ -4,7 +4,7 @@ import { clock } from "../clock.js";
 /** The longest delay that `setTimeout` accepts. It is also less than the longest wait. */
 export const MAX_TIMER_MS = 0x7fff_ffff;
 
-/** A sleep that ends early when it is rung, or when its signal is aborted. */
+/** A sleep that ends early on `ring`, or when the signal is aborted. */
 export class Alarm {
   #wake: (() => void) | undefined;
 

@@ -1,4 +1,4 @@
-/** The errors after which a job runs again later, and the search for them in other errors. */
+/** Classifies the errors after which a job runs again, and finds such errors in cause chains. */
 import { clock } from "../clock.js";
 import {
   BoundReachedError,
@@ -9,16 +9,16 @@ import {
   type ThrottleError,
   type ThrottleErrorDetails,
 } from "../errors.js";
-import type { Look } from "./handover.js";
+import type { PollTarget } from "./handover.js";
 
 /** A job returns this much before its turn, and waits the rest in the queue. */
 const EARLY_SECONDS = 1;
-/** A job that got no estimate returns after this time, plus up to as much again. */
-const BLIND_RETRY_SECONDS = 2;
+/** The minimum delay of a job without a ticket, and also the maximum jitter added to the delay. */
+const NO_TICKET_RETRY_SECONDS = 2;
 /** Bounds the search among the causes of an error, which may form a cycle. */
 const MAX_CAUSES = 64;
 
-/** It serves all jobs, because they can share a promise, such as that of a new access token. */
+/** The deferral of each error. Global, because jobs can share a promise, as for a token refresh. */
 const deferrals = new WeakMap<object, Deferral>();
 
 /** The reason to run a job again later. */
@@ -26,18 +26,20 @@ export class Deferral {
   private constructor(
     /** The error of the request. */
     readonly error: ThrottleError,
-    /** When the job should run again, by `clock.now`. It is slightly before its turn. */
+    /** When the job should run again, by `clock.now`: slightly before the job's turn. */
     private readonly dueAt: number,
-    /** When it should look again, if that is earlier. Not set if the node has no looks. */
-    private readonly lookAt: number | undefined,
-    /** What it looks for. */
-    readonly look: Look | undefined,
+    /**
+     * When the estimate goes stale, and a poll is due. Not set if the node does not support polls.
+     */
+    private readonly pollAt: number | undefined,
+    /** The call for which the next run polls. Not set if the node does not support polls. */
+    readonly pollTarget: PollTarget | undefined,
   ) {
     deferrals.set(error, this);
   }
 
   /** Returns the deferral for the error of a request, unless that error is final. */
-  static of(error: unknown, deferAfterSeconds = 0, look?: Look): Deferral | undefined {
+  static of(error: unknown, deferAfterSeconds = 0, pollTarget?: PollTarget): Deferral | undefined {
     const isTemporary =
       error instanceof NotNowError ||
       error instanceof BoundReachedError ||
@@ -47,25 +49,25 @@ export class Deferral {
     const seconds =
       error instanceof DeferredError
         ? estimate - Math.min(EARLY_SECONDS, deferAfterSeconds / 2)
-        : blindSeconds(estimate);
+        : jitteredSeconds(estimate);
     const now = clock.now();
     const lookAfter = error instanceof DeferredError ? error.lookAfterSeconds : undefined;
-    const lookAt = lookAfter === undefined ? undefined : now + lookAfter * 1000;
+    const pollAt = lookAfter === undefined ? undefined : now + lookAfter * 1000;
     return new Deferral(
       error,
       now + seconds * 1000,
-      lookAt,
-      lookAt === undefined ? undefined : look,
+      pollAt,
+      pollAt === undefined ? undefined : pollTarget,
     );
   }
 
-  /** Returns a deferral that no node has made. */
-  static blind(message: string): Deferral {
+  /** Returns a deferral that originates in the client, and so has no ticket. */
+  static withoutTicket(message: string): Deferral {
     const error = throttleError(message, { code: "RESOURCE_EXHAUSTED", reason: "NOT_NOW" });
-    return new Deferral(error, clock.now() + blindSeconds(0) * 1000, undefined, undefined);
+    return new Deferral(error, clock.now() + jitteredSeconds(0) * 1000, undefined, undefined);
   }
 
-  /** Returns the deferral that `error` is, or that has caused it. */
+  /** Returns the deferral of `error`, or of any error in the cause chain. */
   static in(error: unknown): Deferral | undefined {
     return causesOf(error)
       .map((cause) => deferrals.get(cause))
@@ -77,25 +79,25 @@ export class Deferral {
     return secondsUntil(this.dueAt);
   }
 
-  /** The time until then, or until the estimate is too old to sleep on. */
+  /** The time until the job's turn or the next poll, whichever comes first. */
   get delaySeconds(): number {
-    return Math.min(this.turnSeconds, secondsUntil(this.lookAt ?? this.dueAt));
+    return Math.min(this.turnSeconds, secondsUntil(this.pollAt ?? this.dueAt));
   }
 
-  /** Returns the same deferral with an error of its own, which an SDK is free to change. */
+  /** Returns the same deferral with a copy of the error, because an SDK may modify errors. */
   echo(): Deferral {
     const { error } = this;
     const copy =
       error instanceof DeferredError
         ? new DeferredError(error.message, error)
         : throttleError(error.message, error as ThrottleErrorDetails);
-    return new Deferral(copy, this.dueAt, this.lookAt, this.look);
+    return new Deferral(copy, this.dueAt, this.pollAt, this.pollTarget);
   }
 }
 
-/** Without a place in the queue, all jobs would otherwise return at the same moment. */
-function blindSeconds(estimate: number): number {
-  return Math.max(estimate, BLIND_RETRY_SECONDS) + Math.random() * BLIND_RETRY_SECONDS;
+/** Adds jitter, because all jobs without a ticket would otherwise return together. */
+function jitteredSeconds(estimate: number): number {
+  return Math.max(estimate, NO_TICKET_RETRY_SECONDS) + Math.random() * NO_TICKET_RETRY_SECONDS;
 }
 
 function secondsUntil(at: number): number {

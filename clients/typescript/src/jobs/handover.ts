@@ -1,8 +1,8 @@
 /**
- * What one run of a job leaves for the next. An integration stores it as JSON.
+ * The state that one run of a job passes to the next run. Integrations store the state as JSON, so
+ * the field names of `Handover` and `PollTarget` must not change.
  *
- * Promises: a stored value of any shape is read without an error, because a producer or another
- * release may have written it.
+ * Promises: parsing never throws, because a producer or another release may have stored any value.
  */
 import { createHash, randomUUID } from "node:crypto";
 
@@ -17,54 +17,56 @@ const ALL_IDS = "*";
 /** One ticket for each connection. */
 export type Tickets = Readonly<Record<string, string>>;
 
-/**
- * The call at which a job was deferred. The next run asks for its turn before the job's code runs.
- */
-export interface Look {
-  /** The id of its lane. */
+/** The call at which a job was deferred. The next run polls for the call before user code runs. */
+export interface PollTarget {
+  /** The id of the call's lane. */
   readonly lane: string;
   readonly cost: ParsedCost;
   /** Set if the call has its own `deferAfterSeconds`. */
   readonly patience?: number | undefined;
-  /** The id of the lane of the job's first call, if that is another lane. */
+  /** The lane id of the job's first call, if different from `lane`. */
   readonly origin?: string | undefined;
 }
 
 /** The state that a job keeps between two runs. */
 export interface Handover {
   readonly tickets: Tickets;
-  /** The hashes of the request ids that former runs have used, without separators. */
+  /** The hashes of the request ids that previous runs have used, without separators. */
   readonly usedIds?: string;
-  /** Set if another deferral would be futile: the job's code ignores it, or loses all progress. */
+  /**
+   * Set if another deferral would be futile: user code ignores deferrals, or loses all progress.
+   */
   readonly mustWait?: true;
-  /** Whether the next run repeats calls that a former one has made or withdrawn. */
+  /** Whether the next run repeats calls that a previous run has made or withdrawn. */
   readonly repeatsCalls?: boolean;
-  readonly look?: Look;
+  /** The poll target, under the name that releases store. */
+  readonly look?: PollTarget;
 }
 
 /** The request ids that the code of a job has chosen. A node grants each id only once. */
 export class UsedIds {
-  readonly #former: ReadonlySet<string>;
+  readonly #previous: ReadonlySet<string>;
   readonly #all: Set<string>;
-  /** It is random, because a run whose worker dies is repeated with the same handover. */
+  /** The prefix of this run's ids. Random, because a crashed run repeats with the same handover. */
   #run: string | undefined;
 
   constructor(stored: unknown) {
     const text = typeof stored === "string" ? stored.slice(0, MAX_HASHES * HASH_LENGTH) : "";
-    this.#former = new Set(text.match(new RegExp(`.{1,${HASH_LENGTH}}`, "g")));
-    this.#all = new Set(this.#former);
+    this.#previous = new Set(text.match(new RegExp(`.{1,${HASH_LENGTH}}`, "g")));
+    this.#all = new Set(this.#previous);
   }
 
-  /** Returns the request to send. If a former run has used its id, it gets one for this run. */
+  /** Returns the request to send, with a new id if a previous run has used the caller's id. */
   renew(request: ParsedRequest): ParsedRequest {
-    if (!request.hasCallerId || this.#former.size === 0) return request;
+    if (!request.hasCallerId || this.#previous.size === 0) return request;
     const hash = hashOf(request);
-    if (!this.#former.has(hash.slice(0, HASH_LENGTH)) && !this.#former.has(ALL_IDS)) return request;
+    if (!this.#previous.has(hash.slice(0, HASH_LENGTH)) && !this.#previous.has(ALL_IDS))
+      return request;
     this.#run ??= randomUUID();
     return { ...request, requestId: `${this.#run}/${hash}`, chosenId: request.requestId };
   }
 
-  /** Notes a request that got its slot, or whose grant may be on its way. */
+  /** Records the id of a request that was granted, or whose grant may be in transit. */
   add(request: ParsedRequest): void {
     if (!request.hasCallerId) return;
     this.#all.add(this.#all.size < MAX_HASHES ? hashOf(request).slice(0, HASH_LENGTH) : ALL_IDS);
@@ -84,19 +86,21 @@ export function parseHandover(stored: unknown) {
     usedIds: new UsedIds(usedIds),
     mustWait: mustWait === true,
     repeatsCalls: repeatsCalls === true,
-    look: parseLook(look),
+    pollTarget: parsePollTarget(look),
   };
 }
 
-function parseLook(stored: unknown): Look | undefined {
+function parsePollTarget(stored: unknown): PollTarget | undefined {
   const { lane, cost, patience, origin } = fieldsOf(stored);
   const count = (name: keyof ParsedCost) => {
     const value = fieldsOf(cost)[name];
     return typeof value === "number" && value >>> 0 === value ? value : undefined;
   };
-  const [units, tokens] = [count("units"), count("tokens")];
+  const units = count("units");
+  const tokens = count("tokens");
   if (typeof lane !== "string" || units === undefined) return undefined;
-  const [inputTokens, outputTokens] = [count("inputTokens"), count("outputTokens")];
+  const inputTokens = count("inputTokens");
+  const outputTokens = count("outputTokens");
   return {
     lane,
     cost: { units, tokens, inputTokens, outputTokens },

@@ -1,20 +1,20 @@
 /**
- * The record of what Turnstile has imposed on one run of a job. The job's code can catch the error
- * of an interruption, but the record stays, so the run cannot end as a success.
+ * Records the deferrals and aborts that Turnstile has imposed on one run of a job. User code can
+ * catch the error of an interruption, but the record stays, so the run cannot end as a success.
  */
 import { clock } from "../clock.js";
 import { causesOf, type Deferral } from "./deferral.js";
 
-/** For this long after an interruption, further calls fail. Code that retries forever then ends. */
+/** How long further calls fail after an interruption. The bound lets retry loops finish. */
 export const ECHO_MS = 60_000;
 
-/** The key of a wait that was aborted. The keys of deferrals name their connections. */
+/** The key of an aborted wait. A deferral is stored under the connection's key. */
 const ABORTED = "aborted";
 
 interface Interruption<P> {
   readonly error: unknown;
   readonly deferral: Deferral | undefined;
-  /** The progress that the job had saved before it. */
+  /** The progress that the job had saved before the interruption. */
   readonly progress: P | undefined;
   readonly at: number;
 }
@@ -25,11 +25,11 @@ export class Interruptions<P> {
   readonly #open = new Map<string, Interruption<P>>();
   /** The connection of each error that stands for an imposed deferral. */
   readonly #keys = new WeakMap<object, string>();
-  /** How many of these errors are not dismissed, by connection. Each may be a skipped call. */
+  /** The number of undismissed errors of each connection. Each error may be a skipped call. */
   readonly #counts = new Map<string, number>();
   readonly #dismissed = new WeakSet();
   #wasEchoed = false;
-  #wasOutlasted = false;
+  #wasIgnored = false;
 
   constructor(progress: (() => P) | undefined) {
     this.#progress = progress;
@@ -43,9 +43,9 @@ export class Interruptions<P> {
     return this.#open.get(ABORTED);
   }
 
-  /** Whether the code has still called a deferred connection after `ECHO_MS`. */
-  get wasOutlasted(): boolean {
-    return this.#wasOutlasted;
+  /** Whether user code was still calling a deferred connection after `ECHO_MS`. */
+  get wasIgnored(): boolean {
+    return this.#wasIgnored;
   }
 
   addDeferral(key: string, deferral: Deferral): void {
@@ -58,15 +58,15 @@ export class Interruptions<P> {
   }
 
   /**
-   * Returns the error for a call that the next run makes, because its connection was deferred.
-   * Without a `key`, the deferral of any connection counts.
+   * Returns a copy of the error of a deferred connection, so that a further call fails locally and
+   * is left to the next run. Without a `key`, the deferral of any connection counts.
    */
   echo(key = this.#open.keys().next().value ?? ""): Error | undefined {
     const { deferral, at = 0 } = this.#open.get(key) ?? {};
     if (deferral === undefined) return undefined;
     this.#wasEchoed = true;
     if (clock.now() - at >= ECHO_MS) {
-      this.#wasOutlasted = true;
+      this.#wasIgnored = true;
       return undefined;
     }
     const { error } = deferral.echo();
@@ -74,7 +74,7 @@ export class Interruptions<P> {
     return error;
   }
 
-  /** Forgets the deferral that `error` is, or that has caused it. Returns whether there is one. */
+  /** Dismisses the imposed deferrals in an error's cause chain. Returns whether any was found. */
   dismiss(error: unknown): boolean {
     let isDeferral = false;
     for (const cause of causesOf(error)) {
@@ -86,7 +86,7 @@ export class Interruptions<P> {
       this.#counts.set(key, left);
       if (left === 0) this.#open.delete(key);
     }
-    if (this.#open.size === 0) this.#wasEchoed = this.#wasOutlasted = false;
+    if (this.#open.size === 0) this.#wasEchoed = this.#wasIgnored = false;
     return isDeferral;
   }
 

@@ -1,12 +1,12 @@
 /**
- * The jobs of one worker that compete for the same slots: those with the same connection, scopes,
- * tenant and niceness.
+ * A lane (a fair-queuing flow) in one worker: the jobs whose requests have the same connection,
+ * scopes, tenant and niceness, and so compete for the same grants.
  *
- * A window can free a hundred slots at once. If each began another job, all of these would need a
- * window for every further call. So a grant is on offer for a moment, and a job that has begun
- * earlier takes it for its next call.
+ * A window can free a hundred slots together. If each grant began a new job, a hundred unfinished
+ * jobs would each wait a whole window for every further call. So a job briefly *offers* a new grant
+ * to the jobs that began earlier, and an older job can *take* the grant for its next call.
  *
- * Promises: an offered grant stays in its lane, so other priorities and tenants gain nothing.
+ * Promises: an offered grant stays in the lane, so other priorities and tenants gain nothing.
  */
 import { createHash } from "node:crypto";
 
@@ -14,25 +14,25 @@ import { clock } from "../clock.js";
 import type { Permit } from "../permit.js";
 import type { ParsedRequest } from "../request.js";
 
-/** The weight of a new sample in the usual time between two calls of a job. */
+/** The weight of a new sample in the moving average (EWMA) of the time between a job's calls. */
 const SAMPLE_WEIGHT = 0.125;
 /**
- * A job that is silent for twice the usual time and this much more has probably made all calls. A
- * CPU limit pauses a pod for up to 100 ms at a time.
+ * A job has probably made all calls after twice the average interval plus this margin without a
+ * call. The margin covers CPU throttling, which pauses a pod for up to 100 ms at a time.
  */
 const JITTER_MS = 250;
 
 /** One run of a job in one lane. */
-export class Member {
-  /** Its rank among the jobs that have begun. Before that, it is behind all of them. */
+export class LaneMember {
+  /** The order in which the job began in the lane. Infinite until the first grant. */
   rank = Infinity;
-  /** The ticket for its later calls. */
+  /** The ticket that puts the job's later calls ahead of other jobs' first calls. */
   ticket: string | undefined;
-  /** The number of its calls that wait. */
+  /** The number of the job's waiting calls in the lane. */
   waits = 0;
   /** Whether a limit allows only one concurrent call, so that the order of the calls matters. */
   isSerial = false;
-  /** When its last call began, by `clock.now`, and what that has cost. */
+  /** The start of the last call, by `clock.now`. `cost` belongs to the same call. */
   calledAt = 0;
   cost = "";
 
@@ -43,66 +43,71 @@ export class Member {
   }
 }
 
-/** A later call that waits at a node, and can leave that queue for an offer. */
+/** A later call of a begun job, which can take the offer of a younger job. */
 export interface Taker {
-  readonly member: Member;
+  readonly member: LaneMember;
   readonly cost: string;
   readonly client: object;
-  readonly recall: () => void;
+  readonly cancelRequest: () => void;
 }
 
-/** A grant whose job has not used it yet. */
+/** An unused grant that older jobs of the lane may take. */
 export interface Offer {
-  readonly member: Member;
+  readonly member: LaneMember;
   readonly permit: Permit;
   readonly cost: string;
-  /** Another client may belong to another cluster. */
+  /**
+   * Only calls of the same client may take the grant, because clients may use different clusters.
+   */
   readonly client: object;
-  /** When it is used or given back at the latest, by `clock.now`. */
+  /** The deadline for using the grant or giving the grant back, by `clock.now`. */
   readonly until: number;
-  /** It is `due` if the jobs before it have no use for it. They may still take it then. */
-  state: "kept" | "due" | "taken";
+  /**
+   * A `reserved` grant waits for an older job. A `released` grant may be used by the offering job,
+   * although an older job can still take the grant first.
+   */
+  state: "reserved" | "released" | "taken";
   readonly onChange: () => void;
 }
 
 export class Lane {
-  readonly members = new Set<Member>();
+  readonly members = new Set<LaneMember>();
   /** The number of members with a waiting call. */
   waiting = 0;
-  /** Those of them that may wait for longer than a round trip. */
-  readonly staying = new Set<Member>();
+  /** The members that use waiting capacity, because a call may wait longer than a round trip. */
+  readonly longWaiters = new Set<LaneMember>();
   /** The number of members that have begun. */
   begun = 0;
   readonly takers = new Set<Taker>();
-  /** In the order of their grants. */
+  /** The open offers, oldest grant first. */
   readonly #offers: Offer[] = [];
-  #cycleMs: number | undefined;
+  #callIntervalMs: number | undefined;
   #ranks = 0;
   #id: string | undefined;
 
   constructor(readonly key: string) {}
 
-  /** Names the lane in a handover, without its tenant and scopes. */
+  /** A hash of the key, which names the lane in a handover without revealing tenant or scopes. */
   get id(): string {
     return (this.#id ??= createHash("sha256").update(this.key).digest("base64url").slice(0, 16));
   }
 
-  /** Notes that a member asks for a slot. */
-  ask(member: Member): void {
+  /** Records the start of a member's wait, and samples the time since the member's last call. */
+  beginWait(member: LaneMember): void {
     if (member.waits++ > 0) return;
     this.waiting += 1;
     if (!member.hasBegun) return;
     const sample = clock.now() - member.calledAt;
-    const usual = this.#cycleMs ?? sample;
-    this.#cycleMs = usual + (sample - usual) * SAMPLE_WEIGHT;
+    const average = this.#callIntervalMs ?? sample;
+    this.#callIntervalMs = average + (sample - average) * SAMPLE_WEIGHT;
   }
 
-  endWait(member: Member): void {
+  endWait(member: LaneMember): void {
     if (--member.waits === 0) this.waiting -= 1;
   }
 
-  /** Notes that a call of a member begins. */
-  call(member: Member, request: ParsedRequest): void {
+  /** Records a granted call. The first call gives the member a rank. */
+  recordCall(member: LaneMember, request: ParsedRequest): void {
     if (!member.hasBegun && this.members.has(member)) {
       member.rank = this.#ranks++;
       this.begun += 1;
@@ -111,22 +116,22 @@ export class Lane {
     member.cost = costOf(request);
   }
 
-  leave(member: Member): void {
+  leave(member: LaneMember): void {
     if (this.members.delete(member) && member.hasBegun) this.begun -= 1;
-    this.#release();
+    this.#releaseSurplus();
   }
 
-  /** Offers a grant to the jobs before its own. The caller must `withdraw` the result. */
+  /** Offers a grant to older jobs. The caller must `withdraw` the offer afterwards. */
   offer(grant: Omit<Offer, "state">): Offer {
-    const offer: Offer = { ...grant, state: "kept" };
+    const offer: Offer = { ...grant, state: "reserved" };
     this.#offers.push(offer);
-    // A quick job asks again before the other grants of its window have arrived.
-    const taker = [...this.takers].find((it) => suits(offer, it));
+    // A fast job may have sent the next request before the window's other grants arrived.
+    const taker = [...this.takers].find((it) => canUse(offer, it));
     if (taker === undefined) {
-      this.#release();
+      this.#releaseSurplus();
     } else {
       this.takers.delete(taker);
-      taker.recall();
+      taker.cancelRequest();
     }
     return offer;
   }
@@ -136,12 +141,13 @@ export class Lane {
     if (index >= 0) this.#offers.splice(index, 1);
   }
 
-  /** Takes the newest grant that a later job has for the same cost. */
-  take(member: Member, request: ParsedRequest, client: object): Permit | undefined {
+  /** Takes the newest grant that a younger job offers for the same cost. */
+  take(member: LaneMember, request: ParsedRequest, client: object): Permit | undefined {
     if (this.#offers.length === 0) return undefined;
-    const [cost, now] = [costOf(request), clock.now()];
+    const cost = costOf(request);
+    const now = clock.now();
     const offer = this.#offers
-      .filter((it) => suits(it, { member, cost, client }) && it.until > now)
+      .filter((it) => canUse(it, { member, cost, client }) && it.until > now)
       .at(-1);
     if (offer === undefined) return undefined;
     this.withdraw(offer);
@@ -150,27 +156,31 @@ export class Lane {
     return offer.permit;
   }
 
-  /** Lets so many jobs go on that they use all offers in time, together with those that call. */
-  #release(): void {
-    const kept = this.#offers.filter((offer) => offer.state === "kept");
-    if (kept.length === 0) return;
-    const [now, cycleMs] = [clock.now(), this.#cycleMs ?? Infinity];
-    const calling = [...this.members].filter(
-      (it) => it.hasBegun && now - it.calledAt < 2 * cycleMs + JITTER_MS,
+  /**
+   * Releases the offers that older jobs are unlikely to take in time. Each active job is expected
+   * to use one grant per average call interval, and each released offer adds one active job.
+   */
+  #releaseSurplus(): void {
+    const reserved = this.#offers.filter((offer) => offer.state === "reserved");
+    if (reserved.length === 0) return;
+    const now = clock.now();
+    const callIntervalMs = this.#callIntervalMs ?? Infinity;
+    const active = [...this.members].filter(
+      (it) => it.hasBegun && now - it.calledAt < 2 * callIntervalMs + JITTER_MS,
     );
-    let goingOn = this.#offers.length - kept.length;
-    for (const [index, offer] of kept.entries()) {
-      const takers = calling.filter((it) => it.rank < offer.member.rank && it.cost === offer.cost);
-      const calls = ((takers.length + goingOn) * (offer.until - now)) / cycleMs;
-      if (calls >= kept.length - index) return;
-      offer.state = "due";
+    let released = this.#offers.length - reserved.length;
+    for (const [index, offer] of reserved.entries()) {
+      const takers = active.filter((it) => it.rank < offer.member.rank && it.cost === offer.cost);
+      const calls = ((takers.length + released) * (offer.until - now)) / callIntervalMs;
+      if (calls >= reserved.length - index) return;
+      offer.state = "released";
       offer.onChange();
-      goingOn += 1;
+      released += 1;
     }
   }
 }
 
-function suits(offer: Offer, { member, cost, client }: Omit<Taker, "recall">): boolean {
+function canUse(offer: Offer, { member, cost, client }: Omit<Taker, "cancelRequest">): boolean {
   return offer.member.rank > member.rank && offer.cost === cost && offer.client === client;
 }
 
@@ -179,7 +189,7 @@ export function laneKeyOf({ platform, connection, niceness, scoping }: ParsedReq
   return JSON.stringify([platform, connection, niceness, scoping?.tenant?.key, scopes]);
 }
 
-/** A text that is equal for two requests of a lane if the grant of one serves the other. */
+/** Returns a request's cost as text. Requests of a lane with equal costs can share grants. */
 export function costOf({ cost, scoping }: ParsedRequest): string {
   const ofScopes = scoping?.scopes.map((scope) => scope.cost) ?? [];
   return [cost.units, cost.tokens, cost.inputTokens, cost.outputTokens, ...ofScopes].join();

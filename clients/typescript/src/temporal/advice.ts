@@ -15,7 +15,9 @@ export function warnOnce(code: string, message: string): void {
   warned.add(code);
 }
 
-/** Warns if an activity without a priority waits beside a reserve. */
+/**
+ * Warns if an activity without a priority waits for a limit whose reserve excludes the activity.
+ */
 export class ReserveWatcher implements CauseWatcher {
   #dueAt = 0;
 

@@ -1,4 +1,7 @@
-/** Runs one attempt of an activity as a job. */
+/**
+ * Runs one attempt of an activity as a job: chooses the patience of calls, and ends waits on a
+ * cancellation or a timeout. `../job.ts` has the overview and the terms.
+ */
 import {
   ApplicationFailure,
   ApplicationFailureCategory,
@@ -12,25 +15,25 @@ import { clock } from "../clock.js";
 import type { ThrottleError } from "../errors.js";
 import { Job, type Interrupted } from "../job.js";
 import { MAX_TIMER_MS } from "../jobs/alarm.js";
-import type { Member } from "../jobs/lane.js";
+import type { LaneMember } from "../jobs/lane.js";
 import { ROUND_TRIP_MS } from "../jobs/wait.js";
-import type { WaitingRoom } from "../jobs/waiting_room.js";
+import type { WorkerLanes } from "../jobs/worker_lanes.js";
 import { warnOnce, type ReserveWatcher } from "./advice.js";
 import type { ClosedWorkflows } from "./closed_workflows.js";
 import { nicenessOf, scopingOf, type Codecs } from "./headers.js";
 import { Heartbeats, type ActivityContext } from "./heartbeats.js";
-import { DEFERRED_TYPE, Patience } from "./patience.js";
+import { DEFERRED_TYPE, Deadlines } from "./deadlines.js";
 import { ActivitySeat, type Seats } from "./seats.js";
 
-/** An activity begins only if it has this many times as long as recent ones of its type took. */
+/** An activity begins only if the time left is this multiple of the type's recent duration. */
 const DURATION_MARGIN = 1.25;
-/** The weight that the longest duration of a type keeps with each shorter one. */
+/** The factor by which a type's peak duration decays with each shorter attempt. */
 const DURATION_DECAY = 0.9;
-/** How long an activity may wait if its worker has cancelled it. */
+/** The patience of an activity that a worker shutdown has cancelled. */
 const BRIEF_WAIT_SECONDS = 2;
 /** A shorter wait in a slot is not worth a warning. */
 const NOTABLE_WAIT_MS = 1000;
-/** The bounds of the time after which an activity returns to a worker that had no room for it. */
+/** Bounds for the retry delay of an activity that found no seat and no waiting capacity. */
 const MIN_RETURN_SECONDS = 2;
 const MAX_RETURN_SECONDS = 900;
 
@@ -44,11 +47,11 @@ export interface WorkerState {
   readonly maxWaiting: number;
   readonly heartbeatMs: number;
   readonly defaultNiceness: number;
-  /** It has no local activities. */
-  readonly room: WaitingRoom;
-  /** About the longest recent time from a first call to the end, by the type of the activity. */
+  /** The lanes of the worker's activities, except local activities. */
+  readonly workerLanes: WorkerLanes;
+  /** The decaying peak of the time from the first call to the end, by activity type. */
   readonly durationsMs: Map<string, number>;
-  /** Returns the rest of the grace time. It is endless until the worker begins to shut down. */
+  /** Returns the rest of the grace period, which is infinite until the shutdown begins. */
   graceMs: () => number;
   converter: PayloadConverter;
   codecs: Codecs;
@@ -59,16 +62,16 @@ export class Attempt {
   readonly #worker: WorkerState;
   readonly #heartbeats: Heartbeats;
   readonly #cancellation = new AbortController();
-  readonly #patience: Patience;
-  /** Whether the attempt makes room for other activities, by lending its slot or by a deferral. */
-  readonly #yields: boolean;
+  readonly #deadlines: Deadlines;
+  /** Whether a waiting attempt frees the worker slot, by lending or by a deferral. */
+  readonly #freesSlot: boolean;
   #seat: ActivitySeat | undefined;
   #waitBeganAt: number | undefined;
   #unwatchWait: (() => void) | undefined;
-  /** Whether it has found neither a seat nor room to wait for one. */
-  #isTurnedAway = false;
+  /** Whether the attempt has found neither a seat nor waiting capacity. */
+  #isOverCapacity = false;
   #firstCallAt: number | undefined;
-  /** Whether the grace time of the worker is over, and another one can take the activity. */
+  /** Whether the grace period is over, and another worker can take the activity. */
   #mustLeaveWorker = false;
 
   constructor(context: ActivityContext, worker: WorkerState) {
@@ -76,24 +79,26 @@ export class Attempt {
     this.#worker = worker;
     this.#heartbeats = new Heartbeats(context, worker.converter, worker.heartbeatMs);
     const { deferEagerly, lending } = worker;
-    this.#patience = new Patience(context.info, deferEagerly);
-    const isSafe = lending !== undefined && this.#patience.lacks.length === 0;
-    this.#yields = !context.info.isLocal && (isSafe || deferEagerly);
+    this.#deadlines = new Deadlines(context.info, deferEagerly);
+    const isSafe = lending !== undefined && this.#deadlines.missingOptions.length === 0;
+    this.#freesSlot = !context.info.isLocal && (isSafe || deferEagerly);
   }
 
   async run(headers: Headers, activity: () => Promise<unknown>): Promise<unknown> {
-    const [context, heartbeats] = [this.#context, this.#heartbeats];
-    const { codecs, defaultNiceness, deferEagerly, lending, reserves, room } = this.#worker;
+    const context = this.#context;
+    const heartbeats = this.#heartbeats;
+    const { codecs, defaultNiceness, deferEagerly, lending, reserves, workerLanes } = this.#worker;
     const stated = await nicenessOf(headers, context, codecs);
-    const [niceness, scoping] = [
-      stated ?? defaultNiceness,
-      await scopingOf(headers, context, codecs),
-    ];
+    const niceness = stated ?? defaultNiceness;
+    const scoping = await scopingOf(headers, context, codecs);
     if (lending && !context.info.isLocal) this.#seat = new ActivitySeat(lending.seats, niceness);
-    // Another order of the calls could make an attempt time out that cannot be spared.
-    const isPlain = this.#savesAttempts && !deferEagerly;
+    // Reordering calls could make an attempt time out, and so use up a limited attempt.
+    const keepsArrivalOrder = this.#hasLimitedAttempts && !deferEagerly;
     const job: Job = new Job({
-      ...{ niceness, scoping, deferEagerly, isPlain },
+      niceness,
+      scoping,
+      deferEagerly,
+      keepsArrivalOrder,
       label: labelOf(context.info),
       causeWatcher: stated === undefined ? reserves : undefined,
       cancellation: this.#cancellation.signal,
@@ -102,13 +107,15 @@ export class Attempt {
       hasMoved: completesLater,
       // A local activity has slots of its own kind, and no heartbeats that could carry a ticket.
       ...(!context.info.isLocal && {
-        room: isPlain ? undefined : room,
-        seat: this.#yields ? this.#seat : undefined,
+        workerLanes: keepsArrivalOrder ? undefined : workerLanes,
+        seat: this.#freesSlot ? this.#seat : undefined,
         deferAfterSeconds: (member) => this.#deferAfterSeconds(job, member),
-        holdsBack: (member) => this.#holdsBack(job, member),
-        // The lent slots of that backlog have started the time-out of this attempt early.
-        passesBacklog: ({ lane }) =>
-          !this.#yields && room.waitingIn(lane.key) > (lending?.seats.slots.count ?? Infinity),
+        forcesDeferral: (member) => this.#forcesDeferral(job, member),
+        // An attempt that keeps the worker slot overtakes a backlog, because the backlog's lent
+        // slots made the attempt and its timeout start early.
+        overtakesBacklog: ({ lane }) =>
+          !this.#freesSlot &&
+          workerLanes.waitingIn(lane.key) > (lending?.seats.slots.count ?? Infinity),
         onAnswer: (_member, _seconds, error) => {
           if (error === undefined) this.#begin();
         },
@@ -133,28 +140,31 @@ export class Attempt {
     throw outcome.error;
   }
 
-  /** Ends the waits when the attempt is cancelled or times out. The result stops watching. */
+  /** Ends the waits on a cancellation or a timeout. Returns a function that stops watching. */
   #watchForEnd(job: Job): () => void {
     const { cancellationSignal } = this.#context;
     const cancel = () => {
       const reason: unknown = cancellationSignal.reason;
       if (reason instanceof Error && reason.message === "WORKER_SHUTDOWN") {
         // The last attempt cannot move to another worker, so its calls are made here or never.
-        if (this.#patience.attemptsLeft === 0) return;
+        if (this.#deadlines.attemptsLeft === 0) return;
         this.#mustLeaveWorker = true;
       }
       this.#cancellation.abort(reason);
     };
     if (cancellationSignal.aborted) cancel();
     const removeCallback = onAbort(cancellationSignal, cancel);
-    // The server reports a time-out only in its answer to a later heartbeat.
+    // The server reports a timeout only in its answer to a later heartbeat.
     const timeOut = () => {
       const message = "the activity has timed out, so it makes no further call";
       job.stop(ApplicationFailure.retryable(message, "TurnstileTimedOut"));
     };
     const timers = [
-      timerAt(this.#patience.endsAt, timeOut),
-      timerAt(this.#savesAttempts ? this.#patience.lastAt : Infinity, job.reconsider.bind(job)),
+      timerAt(this.#deadlines.endsAt, timeOut),
+      timerAt(
+        this.#hasLimitedAttempts ? this.#deadlines.waitDeadline : Infinity,
+        job.resend.bind(job),
+      ),
     ];
     return () => {
       removeCallback();
@@ -162,51 +172,60 @@ export class Attempt {
     };
   }
 
-  /** Whether attempts are limited. An attempt then uses all its time, whatever a node estimates. */
-  get #savesAttempts(): boolean {
-    return this.#patience.attemptsLeft < Infinity;
+  /** With limited attempts, an attempt waits until the deadline, whatever a node estimates. */
+  get #hasLimitedAttempts(): boolean {
+    return this.#deadlines.attemptsLeft < Infinity;
   }
 
-  #deferAfterSeconds(job: Job, member: Member): number | undefined {
+  #deferAfterSeconds(job: Job, member: LaneMember): number | undefined {
     const now = clock.now();
     if (this.#mustLeaveWorker) return BRIEF_WAIT_SECONDS;
     if (job.mustWait) return undefined;
-    if (this.#savesAttempts) return now + ROUND_TRIP_MS < this.#patience.lastAt ? undefined : 0;
+    if (this.#hasLimitedAttempts)
+      return now + ROUND_TRIP_MS < this.#deadlines.waitDeadline ? undefined : 0;
     const mayRepeat = this.#worker.deferEagerly && !member.hasBegun && !job.repeatsCalls;
-    if (this.#yields && (job.calls === 0 || mayRepeat) && !this.#hasRoomFor(member)) return 0;
-    const latestAt = this.#yields && job.calls === 0 ? this.#beginsBy : this.#patience.lastAt;
+    if (this.#freesSlot && (job.calls === 0 || mayRepeat) && !this.#hasCapacityFor(member))
+      return 0;
+    const latestAt =
+      this.#freesSlot && job.calls === 0 ? this.#firstCallDeadline : this.#deadlines.waitDeadline;
     return latestAt - now > MAX_TIMER_MS ? undefined : Math.max(latestAt - now, 0) / 1000;
   }
 
   /** Whether another attempt must make the first call, although the limit may have capacity. */
-  #holdsBack(job: Job, member: Member): boolean {
-    // A call that cleans up is served.
-    if (!this.#yields || job.calls > 0 || this.#cancellation.signal.aborted) return false;
+  #forcesDeferral(job: Job, member: LaneMember): boolean {
+    // Calls after a cancellation are served, so that the activity can clean up.
+    if (!this.#freesSlot || job.calls > 0 || this.#cancellation.signal.aborted) return false;
     const now = clock.now();
     const waitedMs = now - (this.#waitBeganAt ?? now);
-    if (this.#savesAttempts || job.mustWait || waitedMs < ROUND_TRIP_MS) return false;
+    if (this.#hasLimitedAttempts || job.mustWait || waitedMs < ROUND_TRIP_MS) return false;
     const hasNoSeat = this.#seat?.hasMissedGrant === true;
-    this.#isTurnedAway = hasNoSeat && !this.#hasRoomFor(member);
-    // Until one activity of its type has ended, it may need nearly all of its time.
-    const beginsBy = this.#usualDurationMs > 0 ? this.#beginsBy : this.#patience.beginsBy(Infinity);
-    const isLate = now >= beginsBy && (hasNoSeat || waitedMs > NOTABLE_WAIT_MS);
+    this.#isOverCapacity = hasNoSeat && !this.#hasCapacityFor(member);
+    // Without a measured duration, assume that the work needs nearly the whole timeout.
+    const firstCallDeadline =
+      this.#usualDurationMs > 0
+        ? this.#firstCallDeadline
+        : this.#deadlines.firstCallDeadline(Infinity);
+    const isLate = now >= firstCallDeadline && (hasNoSeat || waitedMs > NOTABLE_WAIT_MS);
     const isEvicted = hasNoSeat && this.#seat?.isEvicted === true;
-    return this.#isTurnedAway || isEvicted || isLate || this.#mayOutlastWorker;
+    return this.#isOverCapacity || isEvicted || isLate || this.#mayOutlastWorker;
   }
 
-  /** Without lending, a worker that stops would not have more activities than slots. */
+  /**
+   * Whether a shutdown could cut the activity short. A stopping worker also defers activities
+   * beyond the number of worker slots, which would not have started without lending.
+   */
   get #mayOutlastWorker(): boolean {
     const { seats } = this.#worker.lending ?? {};
-    const isExtra = seats !== undefined && seats.slots.usage.present > seats.slots.count;
+    const isExtra = seats !== undefined && seats.slots.usage.running > seats.slots.count;
     return this.#worker.graceMs() < (isExtra ? Infinity : this.#usualDurationMs * DURATION_MARGIN);
   }
 
-  #hasRoomFor(member: Member): boolean {
-    return this.#worker.room.hasRoomFor(member, this.#worker.maxWaiting);
+  #hasCapacityFor(member: LaneMember): boolean {
+    return this.#worker.workerLanes.hasCapacityFor(member, this.#worker.maxWaiting);
   }
 
-  get #beginsBy(): number {
-    return this.#patience.beginsBy(this.#usualDurationMs * DURATION_MARGIN);
+  get #firstCallDeadline(): number {
+    return this.#deadlines.firstCallDeadline(this.#usualDurationMs * DURATION_MARGIN);
   }
 
   get #usualDurationMs(): number {
@@ -221,16 +240,16 @@ export class Attempt {
 
   #begin(): void {
     this.#firstCallAt ??= clock.now();
-    if (!this.#yields) return;
+    if (!this.#freesSlot) return;
     this.#seat?.keep();
     this.#unwatchWait?.();
   }
 
-  #beginWait({ lane }: Member): void {
+  #beginWait({ lane }: LaneMember): void {
     this.#waitBeganAt = clock.now();
     this.#heartbeats.start();
     if (this.#seat === undefined) return;
-    if (!this.#yields) {
+    if (!this.#freesSlot) {
       const timer = clock.setTimeout(this.#warnOfKeptSlot.bind(this), NOTABLE_WAIT_MS);
       this.#unwatchWait = clock.clearTimeout.bind(undefined, timer);
       return;
@@ -249,14 +268,14 @@ export class Attempt {
       "TURNSTILE_KEPT_SLOT",
       `the activity ${this.#context.info.activityType} keeps its slot of the worker while it ` +
         `waits. To let other activities use the slot, give it ` +
-        this.#patience.lacks.join(" and "),
+        this.#deadlines.missingOptions.join(" and "),
     );
   }
 
   #endWait(): void {
     const waitedMs = clock.now() - (this.#waitBeganAt ?? Infinity);
     this.#stopWaiting();
-    if (this.#yields) this.#seat?.endWait();
+    if (this.#freesSlot) this.#seat?.endWait();
     if (waitedMs >= ROUND_TRIP_MS) this.#heartbeats.renew();
   }
 
@@ -267,9 +286,9 @@ export class Attempt {
   }
 
   #delaySeconds({ delaySeconds, turnSeconds }: Interrupted<unknown>): number {
-    if (this.#savesAttempts) return turnSeconds;
-    if (!this.#isTurnedAway) return delaySeconds;
-    // A node knows nothing of seats. The activity returns before their queue has run empty.
+    if (this.#hasLimitedAttempts) return turnSeconds;
+    if (!this.#isOverCapacity) return delaySeconds;
+    // A node's estimate ignores seats. Return at a random time before the seat queue drains.
     const seconds = Math.min((this.#seat?.queueMs ?? 0) / 1000, MAX_RETURN_SECONDS);
     return Math.max(delaySeconds, MIN_RETURN_SECONDS + seconds * Math.random());
   }
@@ -304,12 +323,12 @@ export class Attempt {
   }
 }
 
-/** Another process completes such an activity, so Temporal would not run it again. */
+/** Whether the activity completes asynchronously, in which case Temporal would not retry. */
 function completesLater(error: unknown): boolean {
   return error instanceof Error && error.name === "CompleteAsyncError";
 }
 
-/** The id comes last, because a long label loses its end. */
+/** Returns the attempt's label. The id comes last, because a long label is truncated. */
 function labelOf(info: ActivityContext["info"]): string {
   const { activityType, activityId, workflowType = "", workflowExecution } = info;
   const workflowId = workflowExecution?.workflowId ?? "";

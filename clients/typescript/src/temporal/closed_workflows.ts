@@ -22,7 +22,7 @@ export class ClosedWorkflows {
   /** As many activities as the worker has `slots` would also have started without lending. */
   constructor(private readonly slots: number) {}
 
-  /** Calls `onClosed` if the workflow of an activity ends. The result cancels that. */
+  /** Calls `onClosed` if the activity's workflow ends. Returns a function that stops watching. */
   watch(context: ActivityContext, onClosed: () => void): () => void {
     const runId = context.info.workflowExecution?.runId ?? "";
     const waiting = this.#runs.get(runId) ?? new Map<ActivityContext, () => void>();
@@ -41,7 +41,7 @@ export class ClosedWorkflows {
   }
 
   async #check(): Promise<void> {
-    // Workflows are often terminated together, so the search goes on after each that has ended.
+    // Workflows are often terminated together, so the search continues after each closed workflow.
     for (const [runId, waiting] of [...this.#runs]) {
       const [context] = waiting.keys();
       if (context === undefined || runId === "") continue;

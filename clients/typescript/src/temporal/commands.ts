@@ -61,7 +61,8 @@ export function protectHeaders({ list, coverHeaders }: Codecs): void {
   warnOnce(
     "TURNSTILE_NO_CODEC",
     "with this version of @temporalio/worker, the names of tenants and scopes do not pass the " +
-      "payload codec: set the worker's option codecHeaders, or upgrade @turnstile/client",
+      "payload codec: set the worker's option codecHeaders, or upgrade @turnstile/client " +
+      "from Turnstile's repository",
   );
 }
 

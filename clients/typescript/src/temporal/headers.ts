@@ -55,8 +55,8 @@ export async function scopingOf(
       BAD_SCOPING,
     );
   }
-  const isPlain = encoded === undefined && isJson(header);
-  const payload = isPlain ? header : await decode(header, info, codecs);
+  const keepsArrivalOrder = encoded === undefined && isJson(header);
+  const payload = keepsArrivalOrder ? header : await decode(header, info, codecs);
   try {
     return parseJobScoping(`memo.${SCOPING_MEMO}`, defaultPayloadConverter.fromPayload(payload));
   } catch (error) {

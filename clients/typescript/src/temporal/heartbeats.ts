@@ -34,7 +34,7 @@ export function canIntercept(context: ActivityContext): boolean {
 }
 
 export class Heartbeats {
-  /** What a former attempt has left, if it was deferred. */
+  /** The handover of the previous attempt, after a deferral. */
   readonly handover: Partial<Handover> | undefined;
   /** Returns the details that are safe to store while the attempt is interrupted. */
   rollback: () => Rollback<unknown> | undefined = () => undefined;
@@ -52,7 +52,7 @@ export class Heartbeats {
 
   constructor(context: ActivityContext, converter: PayloadConverter, maxIntervalMs: number) {
     const { info } = context;
-    // Without a heartbeat time-out, the SDK reports 0.
+    // Without a heartbeat timeout, the SDK reports 0.
     const timeoutMs = info.heartbeatTimeoutMs ?? 0;
     this.#hasTimeout = timeoutMs > 0;
     this.#intervalMs = Math.min(maxIntervalMs, this.#hasTimeout ? timeoutMs / 3 : Infinity);
@@ -81,7 +81,7 @@ export class Heartbeats {
     return this.#details;
   }
 
-  /** Whether the activity has reported progress, and a rollback discards all of it. */
+  /** Whether a rollback discards all the progress that the activity has reported. */
   losesAll(rollback: Rollback<unknown> | undefined): boolean {
     const inherited = this.#inherited;
     return rollback !== undefined && rollback.progress === inherited && this.#details !== inherited;
@@ -103,7 +103,7 @@ export class Heartbeats {
     clock.clearTimeout(this.#timer);
   }
 
-  /** Gives the code after a wait the whole heartbeat time-out. */
+  /** Gives the code after a wait the whole heartbeat timeout. */
   renew(): void {
     if (this.#hasTimeout) this.#beat();
   }
@@ -145,7 +145,7 @@ export class Heartbeats {
       const data = payload.data && Uint8Array.from(payload.data);
       return this.#converter.fromPayload(data ? { ...payload, data } : payload);
     } catch {
-      // The SDK reports such details when it gets them.
+      // The SDK reports the conversion error when sending the heartbeat.
       return details;
     }
   }

@@ -5,7 +5,7 @@ import type { TunerHolder, WorkerOptions, WorkerPlugin } from "@temporalio/worke
 
 import { requireOfBundle } from "../bundled.js";
 import { clock } from "../clock.js";
-import { WaitingRoom } from "../jobs/waiting_room.js";
+import { WorkerLanes } from "../jobs/worker_lanes.js";
 import { parseOptions } from "../request.js";
 import { boolean, optional } from "../values.js";
 import { ReserveWatcher, warnOnce } from "./advice.js";
@@ -20,9 +20,11 @@ import { ActivitySlots } from "./slots.js";
 
 /** The oldest supported minor version of the SDK 1.x. */
 const MIN_SDK_MINOR = 12;
-/** The oldest one that lends slots. A safe supplier needs a plugin to turn eager dispatch off. */
+/**
+ * The oldest minor version that can lend slots, which needs a plugin to turn eager dispatch off.
+ */
 const MIN_LENDING_MINOR = 14;
-/** The oldest one that has an option for that, and so needs no private hook. */
+/** The oldest minor version with an option to turn eager dispatch off, without a private hook. */
 const MIN_EAGER_OPTION_MINOR = 22;
 const PLUGIN_NAME = "turnstile";
 /** How often a waiting activity hands a heartbeat to the SDK, which sends them at its own rate. */
@@ -32,8 +34,8 @@ const HEARTBEAT_MS = 5000;
 export interface TemporalOptions {
   /**
    * Number of activities that may wait without counting against
-   * `maxConcurrentActivityTaskExecutions`. A connection may have half of what the others leave.
-   * Further ones are deferred. Default: 1000.
+   * `maxConcurrentActivityTaskExecutions`. One connection may use half of the waiting capacity that
+   * other connections leave free. Further activities are deferred. Default: 1000.
    */
   maxWaitingActivities?: number | undefined;
   /**
@@ -47,7 +49,7 @@ export interface TemporalOptions {
    */
   defaultNiceness?: number | undefined;
   /**
-   * Whether every waiting activity lends its slot, also without a heartbeat time-out, with limited
+   * Whether every waiting activity lends its slot, also without a heartbeat timeout, with limited
    * attempts, and in a worker with one slot. Activities can then time out or repeat calls where
    * they would not with plain `throttle`. Default: false.
    */
@@ -65,7 +67,7 @@ export const workflowInterceptorModule: string = sdk.workflowModulePath();
 /**
  * Returns the options for one `Worker.create`. The activities of that worker call `throttle` as any
  * other code does. A waiting activity sends heartbeats, and leaves the queue when it is cancelled
- * or times out. With a heartbeat time-out and unlimited attempts, it also lends its slot to others.
+ * or times out. With a heartbeat timeout and unlimited attempts, it also lends its slot to others.
  *
  * @throws TypeError or RangeError if an option is not valid.
  * @throws Error if the version of `@temporalio/worker` is not supported.
@@ -96,7 +98,7 @@ export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = 
     maxWaiting,
     heartbeatMs: heartbeatMs ?? HEARTBEAT_MS,
     defaultNiceness,
-    room: new WaitingRoom(),
+    workerLanes: new WorkerLanes(),
     durationsMs: new Map(),
     graceMs: () => Infinity,
     // An SDK that has plugins reports the final converter and codecs when the worker starts.
@@ -125,7 +127,8 @@ export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = 
             warnOnce(
               "TURNSTILE_NO_HEARTBEATS",
               `with @temporalio/worker ${version}, activities wait as without withTurnstile, and ` +
-                "send no heartbeats meanwhile: upgrade @turnstile/client",
+                "send no heartbeats meanwhile: upgrade @turnstile/client from Turnstile's " +
+                "repository",
             );
             return {};
           }
@@ -235,7 +238,7 @@ function splitSlotOptions(worker: WorkerOptions) {
   return { tuner: tuner satisfies TunerHolder, maxRunning, rest };
 }
 
-/** Returns a plugin that learns the worker's options as other plugins have left them. */
+/** Returns a plugin that reads the worker's final options, after all other plugins. */
 function followWorker(state: WorkerState, minor: number): WorkerPlugin {
   let hasRun = false;
   return {

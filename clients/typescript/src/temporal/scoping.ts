@@ -2,10 +2,10 @@
 
 /** The field of a workflow's memo that holds its `JobScoping`. */
 export const SCOPING_MEMO = "turnstileScoping";
-/** The header that carries it from a workflow to its activities. */
+/** The header that carries the scoping from a workflow to the activities. */
 export const SCOPING_HEADER = "turnstile-scoping";
 /**
- * Replaces that header if the worker has a payload codec. It has its own name, because a worker
- * of a former release fails an activity for good if it cannot read the first one.
+ * The scoping header after encoding by a payload codec. The name differs, because older releases
+ * fail an activity permanently if the plain header is not JSON.
  */
 export const ENCODED_SCOPING_HEADER = "turnstile-scoping-encoded";

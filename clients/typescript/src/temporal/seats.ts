@@ -1,9 +1,13 @@
 /**
- * Admission control for a worker that lends its slots. An activity takes a **seat** with its first
- * call, and keeps the seat until it ends. A worker has twice as many seats as slots.
+ * Admission control for a worker that lends worker slots.
  *
- * Promises: an activity that has made a call never waits for its worker. Seats go by niceness, and
- * a backlog takes only half of the seats that other lanes leave.
+ * Lending lets many activities wait, and all could be granted together. A semaphore therefore
+ * bounds the activities that have begun. An activity takes a permit of the semaphore, a *seat*, for
+ * the first call, and keeps the seat until the attempt ends. A worker has twice as many seats as
+ * slots.
+ *
+ * Promises: an activity that has made a call never waits for the worker. Seats are assigned by
+ * niceness, and a backlog takes only half of the seats that other lanes leave free.
  */
 import { clock } from "../clock.js";
 import type { Lane } from "../jobs/lane.js";
@@ -11,66 +15,74 @@ import { ROUND_TRIP_MS, type Seat } from "../jobs/wait.js";
 import type { ActivitySlots } from "./slots.js";
 
 /**
- * Seated activities that neither call nor end may need a lock or a pooled connection that an
- * activity without a seat holds. After this time, some of those are deferred, which frees what they
- * hold. The time doubles while the stall lasts, because the seated activities may just be at work.
+ * The timeout for a suspected deadlock. Seated activities that neither call nor end may need a lock
+ * or a pooled connection held by an unseated activity. After the timeout, some unseated activities
+ * are *evicted* (deferred), which releases such resources. The timeout doubles while the stall
+ * lasts, because the seated activities may just be busy.
  */
 const EVICTION_MS = 200;
-/** From this time on, an activity that cannot be deferred gets a further seat. */
+/** Once the timeout has grown this long, an activity that cannot be evicted gets an extra seat. */
 const STALL_MS = 6000;
-/** The longest time for which a seat is kept for a grant, even on a slow disk or in a failover. */
+/**
+ * How long a seat is reserved at most while a grant is pending, as on a slow disk or in a failover.
+ */
 const MAX_KEPT_MS = 2000;
 
-/** The numbers of the activities whose first call is in one lane. */
-class Group {
+/** Counters for the activities whose first call is in one lane. */
+class LaneCounts {
   seated = 0;
   waiting = 0;
   /** The seated activities that wait. */
   stalled = 0;
-  /** The activities that got a seat when the limit had no capacity left, and wait for it again. */
+  /**
+   * The activities that gave up a seat because the limit had no capacity, and wait at a node again.
+   */
   requeued = 0;
 }
 
 export class Seats {
   /** The activities that wait for a seat, the next one first. */
   readonly queue: ActivitySeat[] = [];
-  readonly #groups = new WeakMap<Lane, Group>();
+  readonly #laneCounts = new WeakMap<Lane, LaneCounts>();
   #stall: NodeJS.Timeout | undefined;
 
   constructor(readonly slots: ActivitySlots) {}
 
-  groupOf(lane: Lane): Group {
-    const group = this.#groups.get(lane) ?? new Group();
-    this.#groups.set(lane, group);
-    return group;
+  countsOf(lane: Lane): LaneCounts {
+    const counts = this.#laneCounts.get(lane) ?? new LaneCounts();
+    this.#laneCounts.set(lane, counts);
+    return counts;
   }
 
-  fits({ group, isLent }: ActivitySeat): boolean {
-    const [{ present, seated, lent }, count] = [this.slots.usage, 2 * this.slots.count];
+  maySeat({ counts, isLent }: ActivitySeat): boolean {
+    const { running, seated, lent } = this.slots.usage;
+    const count = 2 * this.slots.count;
     const free = count - seated;
-    if (free <= 0 || (isLent && present - lent >= count)) return false;
-    // The only waiter of a lane is no backlog. The other activities may need its lock.
-    return group.seated === 0 || group.waiting <= 1 || (group.seated <= free && free > 1);
+    if (free <= 0 || (isLent && running - lent >= count)) return false;
+    // A lane's only waiter is not a backlog, and may hold a lock that other activities need.
+    return counts.seated === 0 || counts.waiting <= 1 || (counts.seated <= free && free > 1);
   }
 
-  /** Seats the activities that fit, and then lets the worker poll. */
+  /** Assigns free seats to queued activities, and then lets the worker poll Temporal. */
   serve(): void {
-    for (const seat of [...this.queue]) if (seat.mayFindCapacity && this.fits(seat)) seat.force();
+    for (const seat of [...this.queue])
+      if (seat.mayFindCapacity && this.maySeat(seat)) seat.force();
     this.slots.servePollers();
   }
 
-  /** Begins the time of a stall anew. */
-  watch(ms = EVICTION_MS): void {
+  /** Restarts the timeout after which a lack of progress counts as a suspected deadlock. */
+  restartStallTimer(ms = EVICTION_MS): void {
     clock.clearTimeout(this.#stall);
     if (this.queue.length === 0) return;
     const onStall = () => {
-      const stuck = this.queue.filter((it) => it.group.stalled === 0);
-      const mayBeBlocked = this.slots.usage.either > this.slots.usage.lent;
-      // Other activities may await the very call of a lane's only waiter, and would get its error.
-      const evictable = stuck.filter((it) => mayBeBlocked && it.mayEvict && it.group.waiting > 1);
+      const stuck = this.queue.filter((it) => it.counts.stalled === 0);
+      const mayBeBlocked = this.slots.usage.lentOrSeated > this.slots.usage.lent;
+      // Never evict a lane's only waiter: other activities may await the same call, and would get
+      // the deferral too.
+      const evictable = stuck.filter((it) => mayBeBlocked && it.mayEvict && it.counts.waiting > 1);
       for (const seat of evictable.slice(-2 * this.slots.count)) seat.evict();
       if (ms >= STALL_MS && evictable.length === 0) stuck[0]?.keep();
-      this.watch(stuck.length === 0 ? ms : 2 * ms);
+      this.restartStallTimer(stuck.length === 0 ? ms : 2 * ms);
     };
     this.#stall = clock.setTimeout(onStall, ms).unref();
   }
@@ -78,8 +90,8 @@ export class Seats {
 
 /** The slot and the seat of one attempt. */
 export class ActivitySeat implements Seat {
-  group = new Group();
-  /** Whether its attempt should be deferred instead of waiting for a seat. */
+  counts = new LaneCounts();
+  /** Whether the attempt should be deferred instead of waiting for a seat. */
   isEvicted = false;
   readonly #seats: Seats;
   readonly #niceness: number;
@@ -88,7 +100,7 @@ export class ActivitySeat implements Seat {
   #hasLane = false;
   #isKept = false;
   #hasEnded = false;
-  /** How many grants it has given back for want of a seat, and when, unless it was seated since. */
+  /** The number of grants given back for lack of a seat. Taking a seat clears `#missedAt`. */
   #misses = 0;
   #missedAt: number | undefined;
   #lendTimer: NodeJS.Timeout | undefined;
@@ -96,7 +108,7 @@ export class ActivitySeat implements Seat {
   constructor(seats: Seats, niceness: number) {
     this.#seats = seats;
     this.#niceness = niceness;
-    seats.slots.usage.present += 1;
+    seats.slots.usage.running += 1;
   }
 
   get isLent(): boolean {
@@ -112,21 +124,21 @@ export class ActivitySeat implements Seat {
   }
 
   get mayFindCapacity(): boolean {
-    return !this.hasMissedGrant || this.group.requeued === 0;
+    return !this.hasMissedGrant || this.counts.requeued === 0;
   }
 
   get isScarce(): boolean {
     return this.queueMs > 0;
   }
 
-  /** How long the first activity of its lane has waited for a seat without a grant. */
+  /** How long the lane's first queued activity has waited for a seat since missing a grant. */
   get queueMs(): number {
-    const first = this.#seats.queue.find((it) => it.group === this.group && it.hasMissedGrant);
+    const first = this.#seats.queue.find((it) => it.counts === this.counts && it.hasMissedGrant);
     return first === undefined ? 0 : clock.now() - (first.#missedAt ?? 0);
   }
 
   beginWait(lane: Lane): void {
-    if (!this.#hasLane && !this.#state.isSeated) this.group = this.#seats.groupOf(lane);
+    if (!this.#hasLane && !this.#state.isSeated) this.counts = this.#seats.countsOf(lane);
     this.#hasLane = true;
     this.#set({ isWaiting: true });
     this.#lendSoon();
@@ -135,12 +147,12 @@ export class ActivitySeat implements Seat {
   endWait(): void {
     clock.clearTimeout(this.#lendTimer);
     this.#set({ isWaiting: false, isLent: false, isRequeued: false });
-    if (this.#state.isSeated) this.#seats.watch();
+    if (this.#state.isSeated) this.#seats.restartStallTimer();
     if (!this.#isKept) this.#seats.serve();
   }
 
   tryTake(): boolean {
-    if (this.#seats.fits(this)) this.force();
+    if (this.#seats.maySeat(this)) this.force();
     return this.#state.isSeated || this.#hasEnded;
   }
 
@@ -154,7 +166,8 @@ export class ActivitySeat implements Seat {
 
   /** Takes the seat until the end of the attempt. */
   keep(): void {
-    [this.#isKept, this.#misses] = [true, 0];
+    this.#isKept = true;
+    this.#misses = 0;
     this.force();
   }
 
@@ -165,7 +178,7 @@ export class ActivitySeat implements Seat {
       this.#set({ isRequeued: false });
       const next = queue.findIndex((other) => other.#niceness > this.#niceness);
       queue.splice(next < 0 ? queue.length : next, 0, this);
-      if (queue.length === 1) this.#seats.watch();
+      if (queue.length === 1) this.#seats.restartStallTimer();
     }
     return () => {
       if (this.#requests.delete(onTaken) && this.#requests.size === 0)
@@ -184,18 +197,19 @@ export class ActivitySeat implements Seat {
   }
 
   end(): void {
-    if (this.#state.isSeated) this.#seats.watch();
+    if (this.#state.isSeated) this.#seats.restartStallTimer();
     clock.clearTimeout(this.#lendTimer);
     this.#set({ isWaiting: false, isLent: false, isSeated: false, isRequeued: false });
     this.#hasEnded = true;
-    this.#seats.slots.usage.present -= 1;
+    this.#seats.slots.usage.running -= 1;
     this.#leaveQueue();
     this.#seats.serve();
   }
 
   /**
-   * The time doubles with each missed grant, because slow grants would always come too late. A slow
-   * grant must not pass the seat to a less urgent activity.
+   * Lends the worker slot, and gives up an unused seat, once a wait outlasts a round trip. The
+   * delay doubles with each missed grant, or a slow grant would always find the seat given up. The
+   * longest delay applies if the seat could pass to a less urgent activity.
    */
   #lendSoon(): void {
     const lend = () => {
@@ -225,14 +239,15 @@ export class ActivitySeat implements Seat {
   }
 
   #count(sign: number): void {
-    const [{ group }, { usage }] = [this, this.#seats.slots];
+    const { counts } = this;
+    const { usage } = this.#seats.slots;
     const { isWaiting, isLent, isSeated, isRequeued } = this.#state;
     usage.lent += sign * Number(isLent);
     usage.seated += sign * Number(isSeated);
-    usage.either += sign * Number(isLent || isSeated);
-    group.seated += sign * Number(isSeated);
-    group.waiting += sign * Number(isWaiting);
-    group.stalled += sign * Number(isWaiting && isSeated);
-    group.requeued += sign * Number(isRequeued);
+    usage.lentOrSeated += sign * Number(isLent || isSeated);
+    counts.seated += sign * Number(isSeated);
+    counts.waiting += sign * Number(isWaiting);
+    counts.stalled += sign * Number(isWaiting && isSeated);
+    counts.requeued += sign * Number(isRequeued);
   }
 }

@@ -7,35 +7,39 @@ import type {
 
 import { onAbort } from "../abort.js";
 
-/** This share of the slots goes on polling, so that urgent activities do not arrive one by one. */
+/** The fraction of slots that keep polling Temporal, so urgent activities do not arrive singly. */
 const POLLING_SHARE = 0.25;
 
-/** How many activities run, have lent their slots, have a seat, and have done either of these. */
+/** The numbers of activities in each state. */
 export interface Usage {
-  present: number;
+  running: number;
   lent: number;
   seated: number;
-  either: number;
+  lentOrSeated: number;
 }
 
 /**
- * The activity slots of a worker. A waiting activity lends its slot to another one.
+ * The activity slots of a worker. A waiting activity *lends* its slot: the worker may start one
+ * more activity meanwhile.
  *
- * The worker takes no new activity while `count` slots are in use and not lent, or while new
- * activities would find no seat. But it always goes on polling for a few, which may be urgent.
+ * The worker stops polling Temporal while all slots are in use and not lent, or while new
+ * activities would find no seat. The worker still fetches a few activities, which may be urgent.
  */
 export class ActivitySlots implements CustomSlotSupplier<ActivitySlotInfo> {
   readonly type = "custom";
   /** Call `servePollers` after a change. */
-  readonly usage: Usage = { present: 0, lent: 0, seated: 0, either: 0 };
+  readonly usage: Usage = { running: 0, lent: 0, seated: 0, lentOrSeated: 0 };
   readonly count: number;
   readonly #maxLent: number;
   /** The pollers that wait for a slot, in order of arrival. */
   readonly #pollers = new Set<() => void>();
   #issued = 0;
-  /** The issued slots that are not for polls. One stays in use until its result is reported. */
+  /** The issued slots that have an activity. A slot is in use until the result is reported. */
   #used = 0;
-  /** Whether an activity has ended whose slot the waiting activities would otherwise use up. */
+  /**
+   * Whether a freed slot must go to a poller, because waiting activities would otherwise use up
+   * every freed slot.
+   */
   #owesPoll = false;
 
   constructor({ count, maxLent }: { count: number; maxLent: number }) {
@@ -75,9 +79,9 @@ export class ActivitySlots implements CustomSlotSupplier<ActivitySlotInfo> {
   }
 
   #take(): boolean {
-    const { present, lent, seated, either } = this.usage;
+    const { running, lent, seated, lentOrSeated } = this.usage;
     const isFree = this.#issued < this.count + Math.min(lent, this.#maxLent);
-    const arriving = this.#issued - this.#used + present - either;
+    const arriving = this.#issued - this.#used + running - lentOrSeated;
     const isOwed = this.#owesPoll && arriving < this.count * POLLING_SHARE;
     if (!(isFree || isOwed) || (arriving > 0 && arriving + seated >= 2 * this.count)) return false;
     this.#owesPoll = false;

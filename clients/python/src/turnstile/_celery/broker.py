@@ -8,7 +8,7 @@ class CannotKeep(Exception):
 
 
 class Refused(CannotKeep):
-    """The broker lacks a feature, or its user a right. Other messages would fare the same."""
+    """The broker lacks a feature, or the user lacks a permission. Other messages would fail too."""
 
 
 class UnknownKombu(Refused):

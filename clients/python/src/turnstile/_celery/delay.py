@@ -1,7 +1,7 @@
-"""Sends a Celery task so that it runs later, and waits in the broker until then if it can.
+"""Sends a Celery task with a delay, during which the broker stores the task if possible.
 
-A worker holds a task with a countdown in its memory, unacknowledged, so that is the last resort.
-Celery builds and routes the message as ever. Only the last step of publishing it differs.
+A countdown is the last resort, because a worker holds such a task in memory, unacknowledged. Celery
+builds and routes the message as usual, and only the last step of publishing differs.
 """
 
 from __future__ import annotations
@@ -20,10 +20,10 @@ from .broker import CannotKeep, Refused
 _log = logging.getLogger("turnstile")
 
 _REFUSAL_SECONDS = 60.0
-"""How long a broker that has refused is not asked again."""
+"""The backoff after a broker has refused to store a delayed task."""
 
 _refused_until: WeakKeyDictionary[Any, float] = WeakKeyDictionary()
-"""By app."""
+"""The end of the backoff for each app."""
 
 
 def is_redis(connection: Any) -> bool:
@@ -39,8 +39,8 @@ def is_amqp(connection: Any) -> bool:
 def send_later(
     app: Any, signature: Any, delay: float, send: Callable[..., None] | None = None
 ) -> None:
-    """Sends a task to run after ``delay`` seconds. It can arrive earlier. ``send`` takes the place
-    of the signature's ``apply_async``.
+    """Sends a task to run after ``delay`` seconds. The task can arrive earlier. ``send`` replaces
+    the signature's ``apply_async``.
     """
     send = send or signature.apply_async
     has_own_broker = any(signature.options.get(name) for name in ("connection", "producer"))

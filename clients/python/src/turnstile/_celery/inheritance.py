@@ -1,8 +1,8 @@
-"""Passes the niceness and the scoping of a Celery message on to the tasks that follow from it.
+"""Propagates the niceness and the scoping of a Celery message to the tasks that follow.
 
-Celery gives the headers of a canvas only to its first tasks. Each task therefore adds one header
-to the messages that it causes: the rest of its chain, its links, its replacement and its subtasks.
-That header is separate, so that a task can tell inherited values from its own.
+Celery gives the headers of a canvas only to the first tasks. Each task therefore adds one header to
+every resulting message: the rest of the chain, links, a replacement and subtasks. The header is
+separate, so that a task can distinguish inherited values from explicit values.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ def inheritance(request: Any, *, is_subtask: bool, is_replacement: bool) -> dict
     """
     headers = headers_of(request)
     passed = dict(_inherited(headers))
-    # The last member of a chord sends its body, which must not depend on which member that is.
+    # The last member to finish sends a chord's body, which must not depend on the finishing order.
     ends_member = request.chord and not (request.chain or is_subtask or is_replacement)
     if NICENESS_HEADER in headers and not ends_member:
         niceness = headers[NICENESS_HEADER]
@@ -60,7 +60,7 @@ def niceness_of(headers: Mapping[str, Any], option: int | None, *, inherits: boo
         return option if stated is None else stated
     inherited = _inherited(headers)
     if inherits and (option is None or inherited.get("overrides")):
-        # A wrong value has failed the task that stated it. Its error callbacks must still run.
+        # An invalid value has already failed the parent task, whose error callbacks must still run.
         with suppress(InvalidInput):
             return _check.integer(INHERITED_HEADER, inherited.get("niceness"), 0)
     return option

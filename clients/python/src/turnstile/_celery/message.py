@@ -1,7 +1,7 @@
-"""The message of a Celery task, from which a deferral makes the next one.
+"""Reconstructs the message of a Celery task, so that a deferral can send the message again.
 
-Celery's ``request`` is not enough for that. It lacks the serializer, and it shares the arguments
-with the task, which may change them. So the worker's main process attaches what only it knows.
+Celery's ``request`` is not enough: the serializer is missing, and the task may have modified the
+arguments. So the worker's main process attaches the missing data to the request, as a *receipt*.
 """
 
 from __future__ import annotations
@@ -68,7 +68,7 @@ def attach_receipts(task_class: type) -> None:
         slots = getattr(sender.controller, "max_concurrency", None) or sender.pool.num_processes
         limits = (hard, soft)
         receipt = _Receipt(body, message.content_type, message.content_encoding, limits, slots)
-        # A copy, because the transport uses its own to restore the message.
+        # Copy the properties, because the transport needs the original to restore the message.
         fields["properties"] = {**fields["properties"], _RECEIPT: receipt}
 
     task_received.connect(attach, weak=False)
@@ -89,7 +89,7 @@ class Message:
 
     @property
     def slots(self) -> int:
-        """How many tasks the worker runs at once; 1 if that is not known."""
+        """The worker's concurrency, or 1 if unknown."""
         return self._receipt.slots if self._receipt else 1
 
     def time_limit(self) -> float | None:
@@ -104,7 +104,7 @@ class Message:
         return min(filter(None, limits), default=None)
 
     def again(self, queue: str | None) -> Any:
-        """The signature of the same message, for ``queue`` or else the way that it came."""
+        """Returns a signature of the same message, for ``queue`` or else for the original route."""
         return self._signature(self._unchanged(), queue, {})
 
     def retried(self, args: Any, kwargs: Any, queue: str | None, options: Mapping[str, Any]) -> Any:
@@ -120,9 +120,10 @@ class Message:
     def send(self, signature: Any, asks_base_class: bool, **options: Any) -> None:
         """Sends the result of :meth:`again` or :meth:`retried`.
 
-        A base class has seen the message when it was first sent. Its ``apply_async`` could encode
-        the arguments twice, or drop the message as a duplicate, as celery_once does. So that method
-        is asked only on demand, as for new arguments, and cannot keep the message from being sent.
+        A base class has already processed the original message. A second ``apply_async`` could
+        encode the arguments twice, or drop the message as a duplicate, as celery_once does. So the
+        base class is called only on demand, as for new arguments, and cannot keep the message from
+        being sent.
         """
         if asks_base_class:
             _unsent.add(task_id := signature.id)
@@ -151,7 +152,9 @@ class Message:
         return request
 
     def _arguments_of_retry(self, args: Any, kwargs: Any) -> tuple[Any, Any]:
-        """Lets Celery merge new arguments with the former ones, because its versions differ."""
+        """Lets Celery merge new and previous arguments, because the rules differ
+        between versions.
+        """
         # An eager retry sends nothing, and this count never exceeds the maximum.
         request = copy.copy(self._task.request)
         request.update(is_eager=True, retries=-1)

@@ -1,9 +1,9 @@
-"""Admission control for a Celery worker, which cannot lend its slots.
+"""Admission control for a Celery worker, which cannot lend worker slots.
 
-A task that has made a call keeps its slot until it ends. So where tasks wait long between their
-calls, fewer tasks begin. The *origin* of a task is the lane of its first call, and the *bottleneck*
-of an origin is the lane in which its tasks wait later. Lanes are named by their ids. The processes
-of a prefork pool share their records through memory that they inherit.
+A task that has made a call keeps the worker slot until the task ends. So where tasks wait long
+between calls, fewer tasks are admitted. The *origin* of a task is the lane of the first call. The
+*bottleneck* of an origin is the lane in which the later calls wait. Both are lane ids. The
+processes of a prefork pool exchange records through shared memory.
 
 Promises: the first task of an origin is always admitted, and so are tasks that do not wait long.
 """
@@ -25,19 +25,21 @@ from billiard.process import current_process  # type: ignore[import-untyped]
 from celery.signals import worker_init, worker_process_init
 
 from .._base import time
-from .._jobs.room import Room, leaves_room
+from .._jobs.worker_lanes import WaiterCounts, WorkerLanes, has_waiting_capacity
 
 _BEGUN_SHARE = 0.75
-"""The part of the slots that :meth:`Occupant.may_stay` allows."""
+"""With ``defer_eagerly``, the fraction of worker slots in which tasks may wait between calls."""
 
 _LONG_WAIT_SECONDS = 1.0
 """A shorter wait between two calls does not hold up other tasks noticeably."""
 
 _RECENT_TASKS = 16
-"""Another lane counts as a bottleneck only if so many recent tasks have called the same lanes."""
+"""A lane other than the origin is a bottleneck only if all recent tasks, up to this number, have
+called the same lanes.
+"""
 
-_MAX_LANES, _MAX_ROUTES = 8, 1000
-"""These bound the memory: the lanes that are remembered of a task, and the origins."""
+_MAX_LANES, _MAX_HISTORIES = 8, 1000
+"""Memory bounds: the lanes recorded for each task, and the origins with a history."""
 
 _LOCK_SECONDS = 2.0
 """A process that holds the pool's lock for this long counts as killed, and loses the lock."""
@@ -48,22 +50,24 @@ _RECORD = struct.Struct("17p17pd17pdq")
 
 
 class _Record(NamedTuple):
-    """What the task in one slot does. Times are by ``time.monotonic``."""
+    """The shared state of the task in one worker slot. Times are by ``time.monotonic``."""
 
     origin: bytes = b""
     """Empty until the task is admitted."""
     waits_in: bytes = b""
     since: float = math.inf
-    """Since when a later call waits."""
+    """When the current wait began. Infinite unless a later call is waiting."""
     bottleneck: bytes = b""
     slow_until: float = 0
     path: int = 0
-    """:meth:`_Route.path` in its process, because each process sees only some of the tasks."""
+    """The process's :meth:`_OriginHistory.path`. Shared, because each process sees only
+    some tasks.
+    """
 
 
 @dataclass(slots=True)
-class _Route:
-    """What the tasks of one origin have done in this process."""
+class _OriginHistory:
+    """The recent lanes and the last bottleneck of the tasks of one origin, in this process."""
 
     recent: deque[list[str]] = field(default_factory=lambda: deque(maxlen=_RECENT_TASKS))
     """The lanes of each recent task."""
@@ -76,57 +80,61 @@ class _Route:
         return -1 if len(paths) > 1 else max(paths, default=0)
 
 
-ROOM = Room()
-"""The lanes of the tasks in this process. Its lock also guards the routes."""
+WORKER_LANES = WorkerLanes()
+"""The lanes of the tasks in this process. ``WORKER_LANES.lock`` also guards ``_histories``."""
 
-_routes: dict[bytes, _Route] = {}
-"""The latest comes last."""
-_of_threads: dict[Occupant, _Record] = {}
-# It must exist before the pool forks. The monotonic clock is the same in all processes.
-_of_processes = mmap.mmap(-1, _MAX_PROCESSES * _RECORD.size)
-_between_processes: Any = None
+_histories: dict[bytes, _OriginHistory] = {}
+"""The history of each origin, least recently updated first."""
+_thread_records: dict[Occupant, _Record] = {}
+# Mapped at import, before the pool forks. The monotonic clock is the same in all processes.
+_process_records = mmap.mmap(-1, _MAX_PROCESSES * _RECORD.size)
+_process_lock: Any = None
 
 
 class Occupant:
-    """One run of a task in a slot of its worker."""
+    """One run of a task in a worker slot."""
 
     def __init__(self, slots: int) -> None:
         self.slots = slots
         self._index, self._record = _index(), _Record()
 
-    def has_room_in(self, lane: str) -> bool:
-        """Whether the task may wait briefly. The last slot stays free, unless it's the only one."""
+    def has_capacity_in(self, lane: str) -> bool:
+        """Whether the task may wait briefly. A worker with several slots keeps one slot free."""
         lanes = [it.waits_in for it in self._others() if it.waits_in]
-        return leaves_room(lanes.count(lane.encode()), len(lanes), max(self.slots - 1, 1))
+        waiters = WaiterCounts(in_lane=lanes.count(lane.encode()), total=len(lanes))
+        return has_waiting_capacity(waiters, max(self.slots - 1, 1))
 
-    def may_stay(self) -> bool:
-        """With ``defer_eagerly``: whether the task may stay between two calls of one lane."""
+    def may_wait_between_calls(self) -> bool:
+        """With ``defer_eagerly``: whether a task may keep the worker slot between calls of one
+        lane.
+        """
         return sum(bool(it.waits_in) for it in self._others()) < int(self.slots * _BEGUN_SHARE)
 
     def enter(self, lane: str) -> str | None:
-        """Admits the task, unless the tasks of its origin wait long, and have half of the slots
-        that others leave. Returns their bottleneck in that case.
+        """Admits the task and returns ``None``, or returns the bottleneck. A task is rejected if
+        the origin's tasks wait long, and already occupy half of the worker slots that other origins
+        leave free.
         """
         if self._record.origin:
             return None
         with pool_lock():
             origin, others, now = lane.encode(), self._others(), time.monotonic()
-            siblings, route = (
-                [it for it in others if it.origin == origin],
-                _routes.get(origin, _Route()),
-            )
+            siblings = [it for it in others if it.origin == origin]
+            history = _histories.get(origin, _OriginHistory())
             known = [(it.slow_until, it.bottleneck) for it in siblings]
             known += [(_slow_until(it.since, now), it.waits_in) for it in siblings]
-            until, bottleneck = max([*known, (route.slow_until, route.bottleneck)])
-            paths = {route.path(), *(it.path for it in siblings)} - {0}
-            is_on_path = all(bottleneck.decode() in lanes for lanes in route.recent)
+            until, bottleneck = max([*known, (history.slow_until, history.bottleneck)])
+            paths = {history.path(), *(it.path for it in siblings)} - {0}
+            is_on_path = all(bottleneck.decode() in lanes for lanes in history.recent)
             is_usual = bottleneck == origin or (is_on_path and len(paths) <= 1 and -1 not in paths)
             taken = sum(
                 bool(it.waits_in) or it.slow_until > now or it.origin == origin for it in others
             )
             if until > now and is_usual and len(siblings) >= max(self.slots - taken, 1):
                 return bottleneck.decode()
-            self._publish(origin=origin, bottleneck=bottleneck, slow_until=until, path=route.path())
+            self._publish(
+                origin=origin, bottleneck=bottleneck, slow_until=until, path=history.path()
+            )
         return None
 
     def begin_wait(self, lane: str, *, has_begun: bool) -> None:
@@ -139,62 +147,66 @@ class Occupant:
         """Reverses :meth:`begin_wait`."""
         record = self._record
         if until := _slow_until(record.since, time.monotonic()):
-            with ROOM.lock():
-                route = _route_of(record.origin)
-                route.bottleneck, route.slow_until = record.waits_in, until
+            with WORKER_LANES.lock():
+                history = _history_of(record.origin)
+                history.bottleneck, history.slow_until = record.waits_in, until
             self._publish(bottleneck=record.waits_in, slow_until=until)
         self._publish(waits_in=b"", since=math.inf)
 
     def leave(self, lanes: list[str]) -> None:
-        """Frees the slot. ``lanes`` are those in which the task has called."""
-        with ROOM.lock():
-            if len(lanes) >= (1 if self._record.origin in _routes else 2):
-                _route_of(self._record.origin).recent.append(lanes[:_MAX_LANES])
+        """Frees the worker slot. ``lanes`` has the ids of the lanes in which the task has made
+        calls.
+        """
+        with WORKER_LANES.lock():
+            if len(lanes) >= (1 if self._record.origin in _histories else 2):
+                _history_of(self._record.origin).recent.append(lanes[:_MAX_LANES])
             self._publish(**_Record()._asdict())
-            _of_threads.pop(self, None)
+            _thread_records.pop(self, None)
 
     def _publish(self, **changes: Any) -> None:
         self._record = self._record._replace(**changes)
         if self._index is None:
-            _of_threads[self] = self._record
+            _thread_records[self] = self._record
         else:
             # `pack_into` would first fill the record with zeros, which another process could read.
             start = self._index * _RECORD.size
-            _of_processes[start : start + _RECORD.size] = _RECORD.pack(*self._record)
+            _process_records[start : start + _RECORD.size] = _RECORD.pack(*self._record)
 
     def _others(self) -> list[_Record]:
         if self._index is None:
-            return [record for other, record in _of_threads.copy().items() if other is not self]
-        table = _RECORD.iter_unpack(_of_processes[: self.slots * _RECORD.size])
+            return [record for other, record in _thread_records.copy().items() if other is not self]
+        table = _RECORD.iter_unpack(_process_records[: self.slots * _RECORD.size])
         return [_Record._make(it) for index, it in enumerate(table) if index != self._index]
 
 
 def _slow_until(since: float, now: float) -> float:
-    """Half of the slots for twice the time of a wait lose no more work than the wait itself."""
+    """An origin counts as slow for twice the duration of a long wait. Using half of the worker
+    slots for so long loses no more work than the wait did.
+    """
     return now + 2 * (now - since) if now - since > _LONG_WAIT_SECONDS else 0
 
 
-def _route_of(origin: bytes) -> _Route:
-    route = _routes[origin] = _routes.pop(origin, _Route())
-    if len(_routes) > _MAX_ROUTES:
-        del _routes[next(iter(_routes))]
-    return route
+def _history_of(origin: bytes) -> _OriginHistory:
+    history = _histories[origin] = _histories.pop(origin, _OriginHistory())
+    if len(_histories) > _MAX_HISTORIES:
+        del _histories[next(iter(_histories))]
+    return history
 
 
 @contextmanager
 def pool_lock() -> Iterator[None]:
-    """Excludes the other tasks of the worker, also those in other processes."""
-    with ROOM.lock():
-        if _between_processes is None or _index() is None:
+    """Locks out the other tasks of the worker, including tasks in other processes."""
+    with WORKER_LANES.lock():
+        if _process_lock is None or _index() is None:
             yield
             return
-        _between_processes.acquire(True, _LOCK_SECONDS)
+        _process_lock.acquire(True, _LOCK_SECONDS)
         try:
             yield
         finally:
             # After a timeout, the previous holder may have released the lock, too.
             with suppress(ValueError):
-                _between_processes.release()
+                _process_lock.release()
 
 
 def _index() -> int | None:
@@ -204,10 +216,10 @@ def _index() -> int | None:
 
 
 def _create_pool_lock(**_: object) -> None:
-    global _between_processes
+    global _process_lock
     # A system without semaphores cannot run a prefork pool either.
     with suppress(ImportError, OSError):
-        _between_processes = billiard.Lock()
+        _process_lock = billiard.Lock()
 
 
 def _clear_record(**_: object) -> None:

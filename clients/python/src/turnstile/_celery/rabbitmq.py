@@ -28,7 +28,7 @@ REMEDY = (
 )
 
 _DELAYS_MILLISECONDS = [25 << power for power in range(16)]
-"""Their sum is 27 minutes. A task with a longer delay returns early."""
+"""The delays add up to 27 minutes. A task with a longer delay returns early."""
 
 _HEADER_PREFIX = "turnstile_delay_"
 _DESTINATION_HEADER = f"{_HEADER_PREFIX}to"
@@ -36,7 +36,7 @@ _DEATH_PREFIXES = ("x-death", "x-first-death-", "x-last-death-")
 _DUE = "turnstile.delay.due"
 
 _HIGHEST_NORMAL_PRIORITY = 4
-"""A quorum queue puts messages above it first, where they would keep others from expiring."""
+"""A quorum queue puts higher priorities first, which would keep other messages from expiring."""
 
 
 def keep(channel: Any, message: Any, exchange: str, routing_key: str, delay: float) -> str:
@@ -56,13 +56,13 @@ def keep(channel: Any, message: Any, exchange: str, routing_key: str, delay: flo
     remove_traces(headers)
     headers |= {f"{_HEADER_PREFIX}{each}": True for each in delays}
     message.properties["application_headers"] = {**headers, _DESTINATION_HEADER: destination}
-    # It would cut a delay short. The worker applies the header ``expires``.
+    # An expiration would cut the delay short. The worker applies the header `expires`.
     message.properties.pop("expiration", None)
     return f"{ladder}.{delays[-1]}ms"
 
 
 def remove_traces(headers: MutableMapping[str, Any]) -> None:
-    """Removes the headers that a message has from its delay, if it had one."""
+    """Removes any headers that the delay queues have added to a message."""
     if _DESTINATION_HEADER in headers:
         for name in list(headers):
             if name.startswith((_HEADER_PREFIX, *_DEATH_PREFIXES)):
@@ -90,7 +90,7 @@ def declare_ladder(connection: Any, ladder: str = "turnstile.delay") -> None:
 
 
 def _declare_destination(connection: Any, exchange: str, routing_key: str) -> str:
-    """Messages that their destination refuses stay in this queue, and hold up no other one."""
+    """Declares one queue per destination, so that refused messages block no other destination."""
     label = f"exchange.{exchange}" if exchange else f"queue.{routing_key}"
     if len(label.encode()) > 200:
         label = hashlib.sha256(label.encode()).hexdigest()
@@ -108,7 +108,7 @@ def _declare_queue(channel: Any, name: str, milliseconds: int, next_exchange: st
         "x-message-ttl": milliseconds,
         "x-dead-letter-exchange": next_exchange,
         "x-dead-letter-strategy": "at-least-once",
-        # The strategy requires it.
+        # At-least-once dead-lettering requires this overflow mode.
         "x-overflow": "reject-publish",
     }
     channel.queue_declare(name, durable=True, auto_delete=False, arguments=arguments)
@@ -116,7 +116,9 @@ def _declare_queue(channel: Any, name: str, milliseconds: int, next_exchange: st
 
 @contextmanager
 def _declaring(connection: Any, name: str) -> Iterator[Any]:
-    """A channel of its own, because a refusal closes it. Kombu forgets ``name`` on reconnecting."""
+    """Uses a separate channel, which a refusal may close. Kombu forgets ``name`` on
+    reconnecting.
+    """
     channel = connection.channel()
     try:
         yield channel

@@ -1,10 +1,10 @@
-"""Keeps deferred Celery tasks in the broker's Redis until they are due.
+"""Stores deferred Celery tasks in the broker's Redis until the tasks are due.
 
-The sorted set ``turnstile.deferred`` has their times, by the clock of Redis. The messages are among
-kombu's unacknowledged ones, dated so that any worker restores one that is a minute overdue. That
-serves a fleet in which no worker has this module.
+The sorted set ``turnstile.deferred`` has the due times, by the clock of Redis. The messages are
+stored among kombu's unacknowledged messages, dated so that any worker restores a message that is a
+minute overdue. So tasks return even if no worker has this module.
 
-Promises: a message is either kept or in its queue, because each move is one script.
+Promises: a message is either stored or queued, because each move is one atomic script.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _PRIVATE_METHODS = (
     "_lookup",
     "_q_for_pri",
 )
-"""Those of kombu's channel that have no public counterpart."""
+"""The methods of kombu's channel that have no public counterpart."""
 
 _NAME = "turnstile.deferred"
 _OVERDUE_SECONDS = 60

@@ -1,11 +1,11 @@
-"""The thread of a Celery worker that moves due tasks from Redis' sorted set to their queues.
+"""The thread of a Celery worker that moves due tasks from Redis' sorted set to the task queues.
 
-It sleeps until the first task is due, or until a message says that another one is the first. A
-timer of the worker would not do, because the solo pool runs none during a task.
+The thread sleeps until the first task is due, or until a notification announces an earlier task. A
+worker timer would not work, because the solo pool runs no timers during a task.
 
-The last worker that stops puts all tasks into their queues, as Celery does with those that have a
-countdown. There an autoscaler, ``celery purge`` and any other version can see them. The next worker
-takes them out again before it consumes.
+The last worker to stop puts all deferred tasks into the queues, as Celery does for tasks with a
+countdown. There the tasks are visible to an autoscaler, ``celery purge`` and any other version. The
+next worker reclaims the tasks before consuming.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from .redis import KeptTasks, private_methods
 _log = logging.getLogger("turnstile")
 
 _IDLE_SECONDS = 5.0
-"""The longest sleep. It bounds the harm of a subscription that has failed silently."""
+"""The longest sleep, which bounds the delay if the subscription has failed silently."""
 
 _REST_SECONDS = 0.01
 """The shortest sleep, so that tasks with close times are moved together."""
@@ -48,7 +48,9 @@ class Mover:
         self._thread = threading.Thread(target=self._run, name="turnstile-celery", daemon=True)
 
     def start(self, queues: Iterable[str]) -> None:
-        """Starts for a worker of these queues. It goes on trying even if this raises an error."""
+        """Starts the thread for a worker's queues. The thread retries even if this
+        method raises.
+        """
         try:
             self._link = link = _Link(self._app)
             link.tasks.move_due()

@@ -1,6 +1,7 @@
-"""One run of a Celery task: how long its calls wait, and whether and how it runs again.
+"""One run of a Celery task: chooses the patience of calls, and requeues a deferred task.
+:mod:`turnstile._jobs` has the overview and the terms.
 
-Promises: a run sends its task back at most once, when it has ended.
+Promises: a run sends the task back to the broker at most once, after user code has ended.
 """
 
 from __future__ import annotations
@@ -19,42 +20,44 @@ from .._base import time
 from .._check import MAX_WAIT_SECONDS
 from .._jobs.deferrals import Deferral
 from .._jobs.job import Job, current_job, to_label
-from .._jobs.lanes import Member
+from .._jobs.lanes import LaneMember
 from .._jobs.wait import Wait
 from ..errors import Closed, Deferred
 from .delay import send_later
 from .inheritance import headers_of, niceness_of
 from .message import Message
-from .pool import ROOM, Occupant, pool_lock
-from .shutdown import seconds_to_stay
+from .pool import WORKER_LANES, Occupant, pool_lock
+from .shutdown import seconds_left
 from .state import store_retry
 
 _TICKETS_HEADER = "turnstile_tickets"
-_STAYS_HEADER = "turnstile_stays"
+_MUST_WAIT_HEADER = "turnstile_stays"
 """Set if the next run waits in the worker instead of being deferred."""
 
 _EARLY_SECONDS = 0.05
-"""A task returns this much before its turn. It holds a process of the worker meanwhile, so that 20
+"""How long before its turn a task returns. The task occupies a worker process meanwhile, so 20
 calls per second occupy one process.
 """
 
 _RETURNED_WAIT_SECONDS = 0.25
-"""How long a task may wait in the worker after it has returned for its turn."""
+"""The patience of a task that has returned with a ticket."""
 
 _RETURNED_CONCURRENT_SECONDS = 10.0
-"""The same under a limit on concurrent calls, where a slot is idle unless a task already waits."""
+"""The patience of a returned task under a concurrency limit, where a freed concurrency slot is idle
+unless a task already waits.
+"""
 
 _NEXT_CALL_WAIT_SECONDS = 1.0
-"""How long a task may wait in the worker after a call, even if the worker has no room."""
+"""The minimum patience of a later call, even if the worker has no waiting capacity."""
 
-_LAST_SECONDS, _LAST_SHARE = 1.0, 0.2
-"""A task that stays in its worker is deferred this much before its time limit."""
+_TIMEOUT_MARGIN_SECONDS, _TIMEOUT_MARGIN_SHARE = 1.0, 0.2
+"""A waiting task is deferred before the time limit, by the smaller of the two margins."""
 
 _ADMISSION_SECONDS, _ADMISSION_CHECK_SECONDS = 0.5, 0.01
-"""How long a task whose turn has come waits for its admission, and how often it checks."""
+"""How long a task whose turn has come waits for admission, and the interval between checks."""
 
 _NOTABLE_WAIT_SECONDS = 0.25
-"""A time limit that ends a shorter wait was used up by the task itself."""
+"""If the time limit ends a shorter wait, the task's own work is to blame, not throttling."""
 
 _DEFAULT_VISIBILITY_SECONDS = 1800
 """The default of Celery for SQS, and RabbitMQ's time for an acknowledgement. Redis has 3,600."""
@@ -72,13 +75,21 @@ class _Reason(NamedTuple):
     deferral: Deferral | None = None
 
 
+class _RequestedRetry(NamedTuple):
+    """A call of ``retry`` that became a deferral. The signature is sent when the run ends."""
+
+    reason: _Reason
+    signature: Any
+
+
 class TaskRun(Job):
     """The run of a ``TurnstileTask`` for its current request."""
 
     def __init__(self, task: Any) -> None:
         request = task.request
         headers = headers_of(request)
-        stored, stays = headers.pop(_TICKETS_HEADER, None), headers.pop(_STAYS_HEADER, False)
+        stored = headers.pop(_TICKETS_HEADER, None)
+        must_wait = headers.pop(_MUST_WAIT_HEADER, False)
         handover = None
         if headers != (request.headers or {}):
             # Celery copies the headers to a retry, which must be a new request.
@@ -88,7 +99,7 @@ class TaskRun(Job):
                 handover = json.loads(stored)
         self._message = Message(task)
         niceness = niceness_of(headers, task.niceness, inherits=task.inherits)
-        super().__init__(niceness, handover, None if request.is_eager else ROOM)
+        super().__init__(niceness, handover, None if request.is_eager else WORKER_LANES)
         self.label = to_label(f"{task.name}/{request.id}")
         self.caller = current_job()
         """The job whose code has called ``apply``."""
@@ -96,19 +107,19 @@ class TaskRun(Job):
         self.can_run_again = not request.is_eager
         self.is_replacing = False
         self._task, self._request = task, request
-        self._slot = None if request.is_eager else Occupant(self._message.slots)
+        self._occupant = None if request.is_eager else Occupant(self._message.slots)
         self._has_begun_code = False
-        self._retried: tuple[_Reason, Any] | None = None
+        self._retried: _RequestedRetry | None = None
         self._saves_progress = False
-        self._repeats_calls = bool(stays)
+        self._repeats_calls = bool(must_wait)
         self.defers_eagerly = task.defer_eagerly
-        if not (stays or self.handover.stays):
-            self.brief_seconds = max(task.defer_after, _NEXT_CALL_WAIT_SECONDS)
+        if not (must_wait or self.handover.must_wait):
+            self.brief_wait_seconds = max(task.defer_after, _NEXT_CALL_WAIT_SECONDS)
         self._ends_at = time.monotonic() + (self._message.time_limit() or math.inf)
 
     @staticmethod
     def of(request: Any) -> TaskRun | None:
-        """The run of a request, if the caller is a part of it."""
+        """Returns the run of a Celery request, if the caller is inside the run."""
         job = current_job()
         while isinstance(job, TaskRun):
             # A direct call may copy the request, and an eager replacement has the same id.
@@ -128,8 +139,8 @@ class TaskRun(Job):
                 self.record(error)
             raise
         finally:
-            if self._slot is not None and self.is_running and not self._waiting:
-                self._slot.end_wait()
+            if self._occupant is not None and self.is_running and not self._waiting:
+                self._occupant.end_wait()
 
     @contextmanager
     def running(self) -> Iterator[None]:
@@ -137,61 +148,80 @@ class TaskRun(Job):
             with super().running():
                 yield
         finally:
-            if self._slot is not None:
-                self._slot.leave(
+            if self._occupant is not None:
+                self._occupant.leave(
                     [it.lane.id for it in tuple(self._members.values()) if it.has_begun]
                 )
 
-    def deciding(self) -> AbstractContextManager[object]:
+    def capacity_lock(self) -> AbstractContextManager[object]:
         return pool_lock()
 
-    def look_again(self) -> None:
-        super().look_again()
-        look, until = self.handover.look, time.monotonic() + _ADMISSION_SECONDS
-        # The task waits before its code runs, which could take a lock that the admitted tasks need.
-        if self._slot is not None and look is not None and ROOM.probe_of(look.lane):
-            while self._slot.enter(look.origin or look.lane) and time.monotonic() < until:
+    def poll_before_run(self) -> None:
+        super().poll_before_run()
+        poll_target = self.handover.poll_target
+        until = time.monotonic() + _ADMISSION_SECONDS
+        # Wait before user code runs, because the code could take a lock that admitted tasks need.
+        if (
+            self._occupant is not None
+            and poll_target is not None
+            and WORKER_LANES.template_of(poll_target.lane)
+        ):
+            while (
+                self._occupant.enter(poll_target.origin or poll_target.lane)
+                and time.monotonic() < until
+            ):
                 time.sleep(_ADMISSION_CHECK_SECONDS)
         self._has_begun_code = True
 
-    def admit(self, member: Member) -> str | None:
-        if self._slot is None or not self.can_run_again or self._stays(self._slot, member):
+    def admit(self, member: LaneMember) -> str | None:
+        if (
+            self._occupant is None
+            or not self.can_run_again
+            or self._waits_in_worker(self._occupant, member)
+        ):
             return None
-        return self._slot.enter(member.lane.id)
+        return self._occupant.enter(member.lane.id)
 
-    def on_wait(self, member: Member) -> None:
-        if self._slot is not None and self.is_running:
-            self._slot.begin_wait(member.lane.id, has_begun=self.calls > 0)
+    def on_wait(self, member: LaneMember) -> None:
+        if self._occupant is not None and self.is_running:
+            self._occupant.begin_wait(member.lane.id, has_begun=self.calls > 0)
 
-    def defer_after(self, member: Member) -> float | None:
-        if not self.can_run_again or self._slot is None:
+    def defer_after(self, member: LaneMember) -> float | None:
+        if not self.can_run_again or self._occupant is None:
             return None
         left = max(self._ends_at - time.monotonic(), 0)
         returned = _RETURNED_CONCURRENT_SECONDS if member.is_concurrent else _RETURNED_WAIT_SECONDS
         wait = max(self._task.defer_after, returned if self.tickets else 0)
         shortest = _NEXT_CALL_WAIT_SECONDS if member.has_begun else 0
-        if not self._stays(self._slot, member):
-            wait = wait if wait and self._slot.has_room_in(member.lane.id) else 0
-            # The other half is for the call.
+        if not self._waits_in_worker(self._occupant, member):
+            wait = wait if wait and self._occupant.has_capacity_in(member.lane.id) else 0
+            # Leave half of the remaining time for the call.
             return float(min(max(wait, shortest), left / 2))
         # After an early acknowledgement, no visibility timeout applies.
         longest = self._longest_countdown() if self._task.acks_late else math.inf
-        wait = max(wait, shortest, min(longest, seconds_to_stay(self)))
+        wait = max(wait, shortest, min(longest, seconds_left(self)))
         wait = min(
-            wait, left / 2 if self.defers_eagerly else left - min(_LAST_SECONDS, left * _LAST_SHARE)
+            wait,
+            left / 2
+            if self.defers_eagerly
+            else left - min(_TIMEOUT_MARGIN_SECONDS, left * _TIMEOUT_MARGIN_SHARE),
         )
         return None if wait > MAX_WAIT_SECONDS else float(wait)
 
-    def _stays(self, slot: Occupant, member: Member) -> bool:
-        """Whether a call waits as it would without the integration, until a time limit."""
-        if self.handover.stays and self._has_begun_code:
+    def _waits_in_worker(self, occupant: Occupant, member: LaneMember) -> bool:
+        """Whether a call waits in the worker until a time limit, as without the integration."""
+        if self.handover.must_wait and self._has_begun_code:
             return True
         if self.calls == 0:
             is_default = isinstance(self._task.defer_after, DefaultSeconds)
-            return is_default and not self.defers_eagerly and (slot.slots == 1 or member.is_serial)
+            return (
+                is_default and not self.defers_eagerly and (occupant.slots == 1 or member.is_serial)
+            )
         if self._repeats_calls or not self.defers_eagerly:
             return True
-        return slot.has_room_in(member.lane.id) or (member.has_begun and slot.may_stay())
+        return occupant.has_capacity_in(member.lane.id) or (
+            member.has_begun and occupant.may_wait_between_calls()
+        )
 
     def take_retry(
         self,
@@ -211,33 +241,34 @@ class TaskRun(Job):
             has_progress = args is not None or kwargs is not None
             if self.keeps_progress(error) or self.keeps_progress(handled):
                 queue = options.pop("queue", self._task.return_queue)
-                self._retried = reason, self._message.retried(args, kwargs, queue, options)
+                signature = self._message.retried(args, kwargs, queue, options)
                 self._saves_progress = has_progress
             else:
-                self._retried = reason, self._message.again(self._task.return_queue)
+                signature = self._message.again(self._task.return_queue)
                 # Each run would lose its progress in the same way.
-                self.handover.next_stays |= has_progress and self.calls > 0
-        countdown, signature = self._countdown(reason), self._retried[1]
+                self.handover.next_must_wait |= has_progress and self.calls > 0
+            self._retried = _RequestedRetry(reason, signature)
+        countdown, signature = self._countdown(reason), self._retried.signature
         retry: Exception = Retry(exc=reason.error, when=countdown, sig=signature)
         return retry
 
     def pending_retry(self) -> Exception | None:
-        """The error that ends the run, if it is bound to run again."""
+        """Returns the ``Retry`` that ends the run, if the task must run again."""
         reason = self._reason(None)
         return None if reason is None else Retry(exc=reason.error, when=self._countdown(reason))
 
     def finish(self, error: Exception | None) -> None:
-        """Sends the task back if it must run again, and then raises ``Retry``. ``error`` is what
-        the task has raised, or ``None`` if it has returned.
+        """Requeues the task and raises ``Retry``, if the task must run again. ``error`` is the
+        task's exception, or ``None`` if the task returned.
         """
         if isinstance(error, Reject) and isinstance(error.reason, Exception):
             error = error.reason if self.deferral_of(error.reason) else error
         if isinstance(error, (Ignore, Reject)) and self.deferral_of(error) is None:
-            # The task has decided what becomes of its message, and may have sent its work on.
+            # User code has decided the fate of the message, and may have passed the work on.
             return
         if (reason := self._reason(error)) is None:
             return
-        signature = self._retried[1] if self._retried else None
+        signature = self._retried.signature if self._retried else None
         if signature is None:
             signature = self._message.again(self._task.return_queue)
         countdown = self._countdown(reason)
@@ -246,7 +277,7 @@ class TaskRun(Job):
         repeats_calls = not self._saves_progress if self.calls else self._repeats_calls
         if repeats_calls:
             # Otherwise each run could repeat the same calls, and be deferred at the same one.
-            headers[_STAYS_HEADER] = True
+            headers[_MUST_WAIT_HEADER] = True
         retry = Retry(exc=reason.error, when=countdown, sig=signature)
         store_retry(self._task, retry)
         self._send(signature.set(countdown=countdown))
@@ -258,11 +289,11 @@ class TaskRun(Job):
         if (deferral := self.reason_to_rerun(error)) is not None:
             delay = deferral.delay
             if isinstance(deferral.error, Deferred):
-                look_after = deferral.error.look_after or math.inf
-                delay = min(deferral.error.retry_after - _EARLY_SECONDS, look_after)
+                poll_after = deferral.error.look_after or math.inf
+                delay = min(deferral.error.retry_after - _EARLY_SECONDS, poll_after)
             return _Reason(deferral.error, max(delay - deferral.age, 0), deferral)
         if self._retried is not None:
-            return self._retried[0]
+            return self._retried.reason
         if isinstance(self.interruption, Closed):
             # A client that stays closed would send the task back for ever.
             if error is None:
@@ -290,5 +321,5 @@ class TaskRun(Job):
         if self._task.max_countdown is not None:
             return float(self._task.max_countdown)
         options = self._task.app.conf.broker_transport_options or {}
-        # The other half is for the wait for a free worker.
+        # Leave half of the visibility timeout for the wait for a free worker.
         return float(options.get("visibility_timeout") or _DEFAULT_VISIBILITY_SECONDS) / 2

@@ -1,4 +1,4 @@
-"""Tells the waiting tasks in all processes of a Celery worker that the worker shuts down."""
+"""Notifies the waiting tasks in all processes of a Celery worker of the worker's shutdown."""
 
 from __future__ import annotations
 
@@ -19,25 +19,27 @@ _CLOSING_SECONDS = 20.0
 """How long a task that has begun still waits in a worker that stops. Kubernetes allows 30 s."""
 
 _CHECK_SECONDS = 0.5
-"""How often a process with such a task looks whether its worker stops."""
+"""How often a process with a waiting task checks for a shutdown."""
 
 _CLOSING_AT = struct.Struct("d")
 
-# It must exist before the pool forks. The monotonic clock is the same in all processes.
+# Mapped at import, before the pool forks. The monotonic clock is the same in all processes.
 _shared = mmap.mmap(-1, _CLOSING_AT.size)
-_staying: weakref.WeakSet[Job] = weakref.WeakSet()
+_waiting_runs: weakref.WeakSet[Job] = weakref.WeakSet()
 _watcher: threading.Thread | None = None
 _lock = new_lock()
 
 
-def seconds_to_stay(run: Job) -> float:
-    """How long a run may still wait here. If that changes, it is told to reconsider."""
+def seconds_left(run: Job) -> float:
+    """Returns how long a run may still wait in the worker. A later shutdown calls
+    ``run.resend``.
+    """
     global _watcher
     (closing_at,) = _CLOSING_AT.unpack_from(_shared)
     if closing_at:
         return max(float(closing_at) + _CLOSING_SECONDS - time.monotonic(), 0)
     with _lock():
-        _staying.add(run)
+        _waiting_runs.add(run)
         if _watcher is None or not _watcher.is_alive():
             _watcher = threading.Thread(target=_watch, name="turnstile-celery", daemon=True)
             start_detached(_watcher)
@@ -49,10 +51,10 @@ def _watch() -> None:
         time.sleep(_CHECK_SECONDS)
         if _CLOSING_AT.unpack_from(_shared)[0]:
             with _lock():
-                runs = list(_staying)
-                _staying.clear()
+                runs = list(_waiting_runs)
+                _waiting_runs.clear()
             for run in runs:
-                run.reconsider()
+                run.resend()
 
 
 def _note_closing(**_: object) -> None:

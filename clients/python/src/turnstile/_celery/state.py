@@ -20,7 +20,7 @@ def store_retry(task: Any, retry: Any) -> None:
     is_ignored = task.ignore_result or request.ignore_result
     if is_ignored and not task.store_errors_even_if_ignored:
         return
-    # A backend that fails must not keep the task from being sent. Celery then tries it, too.
+    # A backend failure must not prevent sending. Celery then tries to store the state again.
     with suppress(Exception):
         trace = "".join(traceback.format_exception_only(retry))
         task.backend.mark_as_retry(request.id, retry.exc, trace, request=request)

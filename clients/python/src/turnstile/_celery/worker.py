@@ -19,7 +19,7 @@ _log = logging.getLogger("turnstile")
 
 
 def prepare_workers(app: Any) -> None:
-    """Adds the step for deferred tasks to the workers of an app. It may be called repeatedly."""
+    """Adds the bootstep for deferred tasks to the workers of an app. Idempotent."""
     app.steps["consumer"].add(DeferredTasks)
 
 
@@ -34,7 +34,7 @@ class DeferredTasks(bootsteps.StartStopStep):  # type: ignore[misc]
         self._mover: Mover | None = None
 
     def start(self, consumer: Any) -> None:
-        """Celery calls it again after each loss of its connection."""
+        """Called by Celery at the start, and after each loss of the broker connection."""
         if self._has_started:
             return
         self._has_started = True
@@ -43,7 +43,8 @@ class DeferredTasks(bootsteps.StartStopStep):  # type: ignore[misc]
                 self._prepare(consumer, connection)
             except Refused as error:
                 remedy = (redis if is_redis(connection) else rabbitmq).REMEDY
-                remedy = "Upgrade turnstile-client." if isinstance(error, UnknownKombu) else remedy
+                if isinstance(error, UnknownKombu):
+                    remedy = "Upgrade turnstile-client from Turnstile's repository."
                 harm = _harm_of_countdowns(consumer) or "they wait in this worker's memory"
                 _log.warning(
                     "the broker can't keep deferred tasks (%s), so %s. %s", error, harm, remedy
@@ -53,7 +54,7 @@ class DeferredTasks(bootsteps.StartStopStep):  # type: ignore[misc]
                 _log.warning("the broker could not be prepared for deferred tasks: %r", error)
 
     def shutdown(self, consumer: Any) -> None:
-        """Celery calls it after the last task has ended."""
+        """Called by Celery after the last task has ended."""
         mover, self._mover = self._mover, None
         if mover is not None:
             mover.stop()
@@ -77,7 +78,9 @@ class DeferredTasks(bootsteps.StartStopStep):  # type: ignore[misc]
 
 
 def _harm_of_countdowns(consumer: Any) -> str | None:
-    """Says how many tasks with a countdown stop the worker, if any number does."""
+    """Describes how many tasks with a countdown would stall the worker, if there is
+    such a bound.
+    """
     count, cause = consumer.app.conf.get("worker_eta_task_limit"), "worker_eta_task_limit"
     is_amqp_broker = consumer.connection.transport.driver_type == "amqp"
     # The worker raises its prefetch for each such task, but a prefetch per consumer is fixed.
@@ -90,7 +93,7 @@ def _remove_traces(request: Any, **_: object) -> None:
     """A task would otherwise see these headers, and pass them on to its retries."""
     fields = request.request_dict
     rabbitmq.remove_traces(fields)
-    # Version 1 of the protocol has them apart.
+    # Version 1 of the protocol stores the headers separately.
     if isinstance(fields.get("headers"), dict):
         rabbitmq.remove_traces(fields["headers"])
 

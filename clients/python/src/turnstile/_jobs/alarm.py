@@ -11,7 +11,7 @@ from .._base.loop_inbox import completion
 
 
 class Alarm:
-    """Call :meth:`set`, then check the condition, then sleep. No ring in between is lost."""
+    """Call :meth:`set`, then check the condition, then sleep. No wake-up in between is lost."""
 
     __slots__ = ("_answer", "until")
 
@@ -21,7 +21,7 @@ class Alarm:
         """When the sleep ends at the latest, by ``time.monotonic``."""
 
     def set(self, until: float) -> None:
-        """Forgets former rings."""
+        """Sets the deadline of the next sleep, and discards earlier wake-ups."""
         self._answer, self.until = Answer(), until
 
     def ring(self) -> None:

@@ -1,4 +1,4 @@
-"""One call of a job: what the job adds to its request, and what it learns from the answer."""
+"""One call of a job: adds the job's options to the request, and records the response."""
 
 from __future__ import annotations
 
@@ -14,14 +14,15 @@ from ..connection import Connection, all_limits
 from ..errors import Closed, Deferred, InvalidInput, NotNow
 from ..permit import Slot
 from .deferrals import Deferral, DeferralError, Deferrals
-from .handover import Handover, Look
-from .lanes import Cost, LaneKey, Member, cost_of, lane_key_of
-from .room import Probe, Room
-from .wait import TOLERANCE_SECONDS, Policy, Wait
+from .handover import Handover, PollTarget
+from .lanes import LaneKey, LaneMember, cost_of, lane_key_of
+from .poll import Poll
+from .wait import TOLERANCE_SECONDS, Wait, WaitPolicy
+from .worker_lanes import Membership, PollTemplate
 
 
-class Owner(Policy, Protocol):
-    """What a call needs of its job, which documents these members."""
+class CallingJob(WaitPolicy, Protocol):
+    """The part of ``Job`` that a call uses. ``Job`` documents the members."""
 
     handover: Handover
     deferrals: Deferrals
@@ -29,9 +30,9 @@ class Owner(Policy, Protocol):
     defers_eagerly: bool
 
     def niceness_for(self, connection: Connection, niceness: int | None) -> int | None: ...
-    def member_of(self, key: LaneKey) -> tuple[Room, Member]: ...
+    def member_of(self, key: LaneKey) -> Membership: ...
     def refuses_calls(self) -> bool: ...
-    def admit(self, member: Member) -> str | None: ...
+    def admit(self, member: LaneMember) -> str | None: ...
     def waiting(self, wait: Wait) -> AbstractContextManager[object]: ...
     def interruptible(self, wait: Wait) -> AbstractContextManager[object]: ...
     def record(self, error: BaseException) -> None: ...
@@ -43,10 +44,13 @@ def key_of(connection: Connection) -> str:
 
 
 class JobCall:
-    """A call that its job has not sent yet."""
+    """One call of a job, from the admission check to the grant or the deferral."""
 
     def __init__(
-        self, job: Owner, create: partial[PendingAcquire], acquire: Callable[[PendingAcquire], Any]
+        self,
+        job: CallingJob,
+        create: partial[PendingAcquire],
+        acquire: Callable[[PendingAcquire], Any],
     ) -> None:
         """The arguments are those of :meth:`Job.acquire`."""
         connection, given = create.args[0], create.keywords
@@ -66,13 +70,13 @@ class JobCall:
             self.pending.request_id = job.handover.id_to_send(self._key, self._chosen_id)
         self.slot: Slot | None = None
         self._has_own_niceness = given.get("niceness") is not None or bool(connection.niceness)
-        self._room, self._member = job.member_of(lane_key_of(self.pending.message))
+        self._worker_lanes, self._member = job.member_of(lane_key_of(self.pending.message))
         counts = [it.max_concurrent for it in all_limits(connection)]
         self._member.is_serial |= 1 in counts
         self._member.is_concurrent |= any(counts)
 
     def refusal(self) -> BaseException | None:
-        """The error of a call that must not reach a node, because the next run repeats it."""
+        """Returns an error if the call must fail locally, because the next run repeats the call."""
         job, key = self._job, self._key
         if job.refuses_calls():
             return job.deferrals.echo(key) or Closed(
@@ -86,37 +90,41 @@ class JobCall:
         if key not in job.deferrals.imposed:
             return None
         if (echo := job.deferrals.echo(key)) is None:
-            job.handover.next_stays = True
+            job.handover.next_must_wait = True
         return echo
 
-    def hold_back(self) -> tuple[Probe, Cost, str | None] | None:
-        """The arguments of a look, if the job is not admitted. The job then queues at its
-        bottleneck, whose owner can estimate when the job should return.
+    def check_admission(self) -> Poll | None:
+        """Returns the poll to send if admission control rejects the job, and otherwise ``None``. A
+        rejected job queues in the bottleneck lane, where a node can estimate when the job should
+        return.
         """
         job, own = self._job, self._member.lane
-        may_hold = not (job.calls or self._has_bound or job.deferrals.imposed)
-        if not may_hold or (lane := job.admit(self._member)) is None:
+        may_reject = not (job.calls or self._has_bound or job.deferrals.imposed)
+        if not may_reject or (lane := job.admit(self._member)) is None:
             return None
         if lane == own.id:
-            self._remember()
-        if (probe := self._room.probe_of(lane)) is None:
+            self._save_template()
+        if (template := self._worker_lanes.template_of(lane)) is None:
             return None
-        key = key_of(probe.connection)
-        self._held_at = key, Look(lane, probe.cost, None, None if lane == own.id else own.id)
-        return probe, probe.cost, job.handover.tickets.get(key)
+        key = key_of(template.connection)
+        target = PollTarget(lane, template.cost, None, None if lane == own.id else own.id)
+        return Poll(template, target, job.handover.tickets.get(key))
 
-    def defer(self, error: Deferred | None) -> None:
-        """Raises the answer to :meth:`hold_back`, unless a parallel call was admitted meanwhile."""
-        job, (key, look) = self._job, self._held_at
+    def defer(self, poll: Poll, error: Deferred | None) -> None:
+        """Raises the deferral from the poll of :meth:`check_admission`, unless a parallel call was
+        admitted meanwhile.
+        """
+        job, key = self._job, key_of(poll.template.connection)
         if error is not None and not job.has_open_call() and not job.calls:
             job.handover.tickets[key] = error.ticket
-            job.deferrals.note(Deferral.of(error, 0, look), self._key)
+            job.deferrals.note(Deferral.of(error, 0, poll.target), self._key)
             raise error
 
     @contextmanager
     def sending(self) -> Iterator[Wait | None]:
-        """Yields the wait of the call, unless it is a try. The block sets :attr:`slot`. It ends
-        without a slot or an error if the node refuses the job's ticket, which is then dropped.
+        """Yields the call's wait, or ``None`` for a try. The ``with`` block must set :attr:`slot`.
+        If the node rejects the job's ticket, the ticket is dropped and the error is suppressed, so
+        that the caller can retry.
         """
         if self.pending.is_try:
             yield None
@@ -140,28 +148,32 @@ class JobCall:
 
     def _wait(self) -> Wait:
         job = self._job
-        # A call after the echo of a deferral waits, so that endless retries come to an end.
+        # Once the echoes of a deferral have ended, a call waits, so that a retry loop can finish.
         may_defer = not self._has_bound and self._key not in job.deferrals.imposed
-        # A client has its handle in common with each of its views for asyncio.
+        # The handle identifies the client, because the blocking and asyncio views share one handle.
         client = getattr(getattr(self._acquire, "__self__", None), "_handle", self._acquire)
-        wait = Wait(self.pending, client, self._room, self._member, job, may_defer=may_defer)
+        wait = Wait(
+            self.pending, client, self._worker_lanes, self._member, job, may_defer=may_defer
+        )
         wait.has_own_niceness = self._has_own_niceness
         if job.calls and not self._member.has_begun:
             # This lane may become the bottleneck of other jobs.
-            self._remember()
+            self._save_template()
         return wait
 
-    def _remember(self) -> None:
+    def _save_template(self) -> None:
         connection, cost = self.pending.connection, cost_of(self.pending.message)
-        self._room.remember(Probe(self._member.lane, connection, self._acquire, cost))
+        self._worker_lanes.save_template(
+            PollTemplate(self._member.lane, connection, self._acquire, cost)
+        )
 
     def _note_grant(self, wait: Wait) -> None:
-        room, member = wait.room, wait.member
-        if not member.has_begun and room.has_probe(member.lane):
-            # Looks must not go on stating limits that the code has changed.
-            self._remember()
-        with room.lock():
-            member.lane.call(member, wait.cost)
+        worker_lanes, member = wait.worker_lanes, wait.member
+        if not member.has_begun and worker_lanes.has_template(member.lane):
+            # Refresh the template, or polls would keep sending limits that the code has changed.
+            self._save_template()
+        with worker_lanes.lock():
+            member.lane.record_call(member, wait.cost)
 
     def _drops_ticket(self, wait: Wait, error: BaseException) -> bool:
         is_of_ticket = isinstance(error, InvalidInput) and error.field == "ticket"
@@ -180,15 +192,25 @@ class JobCall:
             job.record(error)
         is_imposed = job.can_run_again and not self._has_bound
         may_repeat = is_imposed and (job.calls == 0 or job.defers_eagerly)
-        has_stayed = may_repeat and wait.seconds > job.brief_seconds + TOLERANCE_SECONDS
-        if has_stayed and isinstance(error, asyncio.CancelledError) and wait.interruption is None:
+        exceeded_brief_wait = (
+            may_repeat and wait.seconds > job.brief_wait_seconds + TOLERANCE_SECONDS
+        )
+        if (
+            exceeded_brief_wait
+            and isinstance(error, asyncio.CancelledError)
+            and wait.interruption is None
+        ):
             cancelled = NotNow(0, "the call was cancelled while it waited")
             job.deferrals.note(Deferral.of(cancelled, 0), self._key)
         if not isinstance(error, DeferralError):
             return
         if isinstance(error, Deferred):
             job.handover.tickets[self._key] = error.ticket
-            self._remember()
+            self._save_template()
         patience = wait.pending.defer_after_seconds or 0
-        look = Look(wait.member.lane.id, wait.cost, patience if self._has_bound else None)
-        job.deferrals.note(Deferral.of(error, patience, look), self._key if is_imposed else None)
+        poll_target = PollTarget(
+            wait.member.lane.id, wait.cost, patience if self._has_bound else None
+        )
+        job.deferrals.note(
+            Deferral.of(error, patience, poll_target), self._key if is_imposed else None
+        )

@@ -1,7 +1,8 @@
 """The deferrals of one run of a job.
 
-A deferral is imposed if its call has set neither ``max_wait`` nor ``defer_after``. The job's code
-does not expect it, and may swallow it. So it stays on record until the code dismisses it.
+A deferral is *imposed* if the call has set neither ``max_wait`` nor ``defer_after``. User code does
+not expect the error and may swallow it, so the deferral stays recorded until the code calls
+``dismiss_deferral``.
 """
 
 from __future__ import annotations
@@ -17,16 +18,16 @@ from typing import TypeAlias
 
 from .._base import time
 from ..errors import BoundReached, Deferred, NotNow, Unavailable
-from .handover import Look
+from .handover import PollTarget
 
 ECHO_SECONDS = 60.0
-"""How long later calls repeat a deferral. It is bounded, so that endless retries come to an end."""
+"""How long further calls fail with a copy of a deferral. The bound lets retry loops finish."""
 
 _EARLY_SECONDS = 1.0
 """A job returns this much before its turn, and waits the rest in the queue."""
 
-_BLIND_RETRY_SECONDS = 2.0
-"""A job without a place in the queue returns after this time, plus up to as much again."""
+_NO_TICKET_RETRY_SECONDS = 2.0
+"""The minimum delay of a job without a ticket, and also the maximum jitter added to the delay."""
 
 _MAX_CAUSES = 8
 """Bounds the search in a chain of causes, which may be a cycle."""
@@ -42,24 +43,26 @@ class Deferral:
     """The error of the request."""
     turn: float
     """The time from the error until slightly before the job's turn, in seconds."""
-    look: Look | None = field(default=None, compare=False)
-    """What the next run looks for. ``None`` if the node has no looks."""
+    poll_target: PollTarget | None = field(default=None, compare=False)
+    """The call for which the next run polls. Not set if the node does not support polls."""
     at: float = field(default_factory=time.monotonic, compare=False)
     """When the request failed, by ``time.monotonic``."""
 
     @classmethod
-    def of(cls, error: DeferralError, defer_after: float, look: Look | None = None) -> Deferral:
+    def of(
+        cls, error: DeferralError, defer_after: float, poll_target: PollTarget | None = None
+    ) -> Deferral:
         """The deferral of a request that could wait for ``defer_after`` seconds."""
         if isinstance(error, Deferred):
             turn = max(error.retry_after - min(_EARLY_SECONDS, defer_after / 2), 0)
-            return cls(error, turn, None if error.look_after is None else look)
-        # Without the random part, all such jobs would return at the same moment.
-        turn = max(error.retry_after, _BLIND_RETRY_SECONDS)
-        return cls(error, turn + random.random() * _BLIND_RETRY_SECONDS)
+            return cls(error, turn, None if error.look_after is None else poll_target)
+        # Adds jitter, because all jobs without a ticket would otherwise return together.
+        turn = max(error.retry_after, _NO_TICKET_RETRY_SECONDS)
+        return cls(error, turn + random.random() * _NO_TICKET_RETRY_SECONDS)
 
     @property
     def delay(self) -> float:
-        """The time from the error until its turn, or until the estimate is too old to sleep on."""
+        """The time from the error until the job's turn or the next poll, whichever comes first."""
         seconds = self.error.look_after if isinstance(self.error, Deferred) else None
         return self.turn if seconds is None else min(self.turn, seconds)
 
@@ -70,24 +73,24 @@ class Deferral:
 
 
 @dataclass(frozen=True, slots=True)
-class _Origin:
-    """What is known about an error. It must not refer to the error, which is a weak key."""
+class _ErrorRecord:
+    """A deferral without the error. A reference to the error would keep the weak key alive."""
 
     turn: float
-    look: Look | None
+    poll_target: PollTarget | None
     at: float
     imposed_on: str | None
-    """The key of the connection; ``None`` if the call has set its own bound."""
+    """The key of the connection, or ``None`` if the deferral was not imposed."""
 
 
 class Deferrals:
-    """Recognises the errors of deferred requests, and records the imposed ones. Any thread may use
-    it. A key names a connection.
+    """Recognises the errors of deferred requests, and records imposed deferrals by connection key.
+    Thread-safe.
     """
 
     def __init__(self) -> None:
-        # Weak, because a loop of retries can raise millions.
-        self._origins: weakref.WeakKeyDictionary[BaseException, _Origin] = (
+        # The keys are weak, because a retry loop can raise millions of errors.
+        self._records: weakref.WeakKeyDictionary[BaseException, _ErrorRecord] = (
             weakref.WeakKeyDictionary()
         )
         self.imposed: dict[str, Deferral] = {}
@@ -99,18 +102,20 @@ class Deferrals:
 
     def note(self, deferral: Deferral, imposed_on: str | None) -> None:
         """Adds the deferral of a request."""
-        origin = _Origin(deferral.turn, deferral.look, deferral.at, imposed_on)
-        self._origins[deferral.error] = origin
+        record = _ErrorRecord(deferral.turn, deferral.poll_target, deferral.at, imposed_on)
+        self._records[deferral.error] = record
         if imposed_on is not None:
             self._impose(imposed_on, deferral)
 
     def echo(self, key: str) -> DeferralError | None:
-        """A fresh copy of the connection's imposed deferral, unless that is too old."""
+        """Returns a copy of the error of the connection's imposed deferral, for
+        ``ECHO_SECONDS``.
+        """
         first = self.imposed.get(key)
         if first is None or first.age >= ECHO_SECONDS:
             return None
         error = copy.copy(first.error)
-        self._origins[error] = _Origin(first.turn, first.look, first.at, key)
+        self._records[error] = _ErrorRecord(first.turn, first.poll_target, first.at, key)
         self._impose(key, first)
         return error
 
@@ -126,8 +131,8 @@ class Deferrals:
         for _ in range(_MAX_CAUSES):
             if error is None:
                 break
-            if isinstance(error, DeferralError) and (origin := self._origins.get(error)):
-                return Deferral(error, origin.turn, origin.look, origin.at)
+            if isinstance(error, DeferralError) and (record := self._records.get(error)):
+                return Deferral(error, record.turn, record.poll_target, record.at)
             if members := _members(error):
                 found = list(filter(None, map(self.find, members)))
                 if len(found) == len(members):
@@ -136,13 +141,11 @@ class Deferrals:
         return None
 
     def dismiss(self, error: BaseException) -> bool:
-        """Takes the imposed deferrals behind an error off the record, and returns whether there
-        are any.
-        """
+        """Dismisses the imposed deferrals that led to an error. Returns whether any was found."""
         is_deferral = False
         for cause in related(error):
-            origin = self._origins.get(cause) if isinstance(cause, DeferralError) else None
-            if origin is None or (key := origin.imposed_on) is None:
+            record = self._records.get(cause) if isinstance(cause, DeferralError) else None
+            if record is None or (key := record.imposed_on) is None:
                 continue
             is_deferral = True
             with self._lock:
@@ -160,7 +163,7 @@ def latest(deferrals: list[Deferral]) -> Deferral | None:
 
 
 def related(error: BaseException | None) -> Iterator[BaseException]:
-    """An error and all that led to it: its causes, its contexts and the members of groups."""
+    """Yields an error and, recursively, all causes, contexts and members of exception groups."""
     seen: set[int] = set()
     pending = [error]
     while pending:

@@ -1,7 +1,8 @@
-"""What one run of a job passes to the next one.
+"""The state that one run of a job passes to the next run.
 
-The stored form is one JSON object. Each ticket is a string under the key of its connection, and
-the rest is an object under ``"turnstile"``. Former releases read the tickets and ignore the rest.
+The stored form is one JSON object. Each ticket is a string under the connection's key, and the rest
+is an object under ``"turnstile"``. Older releases read the tickets and ignore the rest. The stored
+names are released: ``"look"`` holds the poll target, and ``"stays"`` holds ``must_wait``.
 """
 
 from __future__ import annotations
@@ -19,29 +20,31 @@ _HASH_BYTES = 6
 _HASH_LENGTH = 8
 
 _MAX_GRANTED_IDS = 512
-"""Bounds the stored form to about 4 kB. Beyond it, every chosen id counts as granted."""
+"""Bounds the stored form to about 4 kB. With more ids, every caller-chosen id counts as granted."""
 
 _ALL_IDS = "*"
 
 _MAX_ID_BYTES = 256
 
 
-class Look(NamedTuple):
-    """The call at which a job was deferred. The next run asks for its turn before its code runs."""
+class PollTarget(NamedTuple):
+    """The call at which a job was deferred. The next run polls for the call before user
+    code runs.
+    """
 
     lane: str
     cost: tuple[int | None, ...]
     patience: float | None
     """The call's own ``defer_after``."""
     origin: str | None = None
-    """The id of the lane of the job's first call, if that is another lane."""
+    """The lane id of the job's first call, if different from ``lane``."""
 
 
 class Handover:
-    """The state of a job that lasts from run to run. Any thread may use it."""
+    """The state that a job keeps between runs. Thread-safe."""
 
     def __init__(self, stored: object = None) -> None:
-        """``stored`` is :meth:`to_json` of the former run. Damaged parts are ignored."""
+        """``stored`` is :meth:`to_json` of the previous run. Damaged parts are ignored."""
         fields = stored if isinstance(stored, Mapping) else {}
         self.tickets: dict[str, str] = {
             key: ticket
@@ -53,16 +56,16 @@ class Handover:
         state = state if isinstance(state, Mapping) else {}
         run, granted = state.get("run"), state.get("granted")
         self.run: int = run if isinstance(run, int) and 0 <= run < 2**32 else 0
-        """The number of this run. No former run of the job has the same."""
-        self.stays = state.get("stays") is True
-        """Whether this run should wait in the worker, because the former one retried its deferral
-        without end.
+        """The number of this run, unique among the runs of the job."""
+        self.must_wait = state.get("stays") is True
+        """Whether this run should wait in the worker, because another deferral would be futile:
+        user code has kept retrying the deferred call, or has lost all progress.
         """
-        self.next_stays = False
-        """The value of :attr:`stays` for the next run."""
+        self.next_must_wait = False
+        """The value of :attr:`must_wait` for the next run."""
         self.repeats_calls = state.get("repeats") is True
-        """Whether the next run repeats calls that a former one has made."""
-        self.look = _parse_look(state.get("look"), state.get("origin"))
+        """Whether the next run repeats calls that a previous run has made."""
+        self.poll_target = _parse_poll_target(state.get("look"), state.get("origin"))
         text = granted if isinstance(granted, str) else ""
         self._granted_before = frozenset(
             text[start : start + _HASH_LENGTH] for start in range(0, len(text), _HASH_LENGTH)
@@ -70,15 +73,20 @@ class Handover:
         self._granted = set(self._granted_before)
 
     @property
+    def stays(self) -> bool:
+        """An alias of :attr:`must_wait`, which released test suites read."""
+        return self.must_wait
+
+    @property
     def is_needed(self) -> bool:
-        """Whether the next run would miss anything without it."""
-        return bool(self.tickets or self._granted or self.next_stays or self.repeats_calls)
+        """Whether the handover has any state worth storing."""
+        return bool(self.tickets or self._granted or self.next_must_wait or self.repeats_calls)
 
     def id_to_send(self, key: str, request_id: str) -> str:
-        """The id under which this run sends a request with a chosen id.
+        """Returns the id to send for a request whose id the caller has chosen.
 
-        A node refuses an id that it has granted. A run that repeats the call of a former run makes
-        another call to the platform, so it needs another id, and is charged again.
+        A node grants each id only once. Repeating the call of a previous run makes another call to
+        the platform, which needs a new id and a new charge.
         """
         if self._granted_before.isdisjoint((_ALL_IDS, _hash(key, request_id))):
             return request_id
@@ -97,23 +105,30 @@ class Handover:
         state: dict[str, object] = {"run": self.run + 1}
         if granted := self._granted.copy():
             state["granted"] = _ALL_IDS if _ALL_IDS in granted else "".join(sorted(granted))
-        if self.next_stays:
+        if self.next_must_wait:
             state["stays"] = True
         if self.repeats_calls:
             state["repeats"] = True
-        if self.look is not None:
-            # The previous release needs a fourth item.
-            state["look"] = [self.look.lane, list(self.look.cost), self.look.patience, False]
-            if self.look.origin is not None:
-                state["origin"] = self.look.origin
+        if self.poll_target is not None:
+            # The fourth item is unused, but the parser of the previous release requires four items.
+            state["look"] = [
+                self.poll_target.lane,
+                list(self.poll_target.cost),
+                self.poll_target.patience,
+                False,
+            ]
+            if self.poll_target.origin is not None:
+                state["origin"] = self.poll_target.origin
         return {**self.tickets, _STATE: state}
 
 
-def _parse_look(stored: object, origin: object) -> Look | None:
+def _parse_poll_target(stored: object, origin: object) -> PollTarget | None:
     match stored:
         case [str(lane), list(cost), None | int() | float() as patience, bool()]:
-            look = Look(lane, tuple(cost), patience, origin if isinstance(origin, str) else None)
-            return look if all(map(_is_amount, cost)) else None
+            poll_target = PollTarget(
+                lane, tuple(cost), patience, origin if isinstance(origin, str) else None
+            )
+            return poll_target if all(map(_is_amount, cost)) else None
     return None
 
 

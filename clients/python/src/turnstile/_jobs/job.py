@@ -1,13 +1,13 @@
 """The context in which an integration runs a job.
 
-Every request of any client in this context gets the options of the job that its caller has left
-out. An integration overrides :meth:`Job.defer_after` and :meth:`Job.waiting`, and then:
+:mod:`turnstile._jobs` has the overview and the terms. An integration overrides
+:meth:`Job.defer_after` and :meth:`Job.waiting`, and then runs user code as follows:
 
 ```text
 error = None
 try:
     with job.running():
-        job.look_again()
+        job.poll_before_run()
         result = function()
 except Exception as raised:
     error = raised
@@ -15,10 +15,8 @@ if (deferral := job.reason_to_rerun(error)) is not None:
     # Run the job again after job.delay_of(deferral), with the result of job.hand_back.
 ```
 
-Promises: an interruption that Turnstile imposes is on record, whatever the job's code does with
-its error.
-
-Must not: know a framework, or be public.
+Promises: an interruption that Turnstile imposes stays recorded, even if user code catches the
+error.
 """
 
 from __future__ import annotations
@@ -41,12 +39,12 @@ from ..errors import Deferred
 from ..permit import BasePermit, Slot
 from .call import JobCall, key_of
 from .deferrals import ECHO_SECONDS, Deferral, Deferrals, latest, related
-from .handover import Handover, Look
-from .lanes import LaneKey, Member
-from .look import look, look_async
-from .room import Probe, Room
+from .handover import Handover
+from .lanes import LaneKey, LaneMember
+from .poll import Poll, send_poll, send_poll_async
 from .scoping import JobScoping, combine
 from .wait import TOLERANCE_SECONDS, Seat, Wait, run, run_async
+from .worker_lanes import Membership, WorkerLanes
 
 P = TypeVar("P", bound=BasePermit)
 
@@ -54,8 +52,8 @@ _current: ContextVar[Job | None] = ContextVar("turnstile_job", default=None)
 
 
 def current_job() -> Job | None:
-    """The job of the caller. A task that outlives its job has none, unless the job was just handed
-    back: see :meth:`Job.hand_back`.
+    """Returns the caller's job. Background work that outlives a run has no job, except for a short
+    time after the job was handed back.
     """
     job = _current.get()
     return job if job is not None and (job.is_running or job.refuses_calls()) else None
@@ -76,15 +74,15 @@ def dismiss_deferral(error: BaseException) -> bool:
 
 
 def adopt(permit: P) -> P:
-    """Makes the end of the running job end the hold of a permit, if nothing else will."""
+    """Ends the permit's hold when the running job ends, unless the hold has ended before."""
     if permit._lease is not None and (job := current_job()) is not None:
         job._holders[id(permit)] = permit
     return permit
 
 
 def niceness_for(connection: Connection, niceness: int | None) -> int | None:
-    """The niceness of a call, or else that of the running job unless the connection has one. A
-    connection with niceness 0 has none, because 0 is its default.
+    """Returns the call's niceness, or else the running job's unless the connection has a niceness.
+    A connection's niceness of 0 counts as unset, because 0 is the default.
     """
     job = current_job()
     return niceness if job is None else job.niceness_for(connection, niceness)
@@ -104,8 +102,8 @@ def scoped(
     of_job = None if job is None else job.scoping
     if label is None:
         label = job.label if job is not None and checked.label is None else checked.label
-    is_plain = scopes is None and fairness_key is None and fairness_weight is None
-    if is_plain and of_job is None and label is checked.label:
+    has_no_options = scopes is None and fairness_key is None and fairness_weight is None
+    if has_no_options and of_job is None and label is checked.label:
         return checked
     return combine(checked, scopes, fairness_key, fairness_weight, of_job, label)
 
@@ -119,39 +117,45 @@ def to_label(text: str) -> str:
 
 
 class Job:
-    """One run of a job. Several threads and tasks may make requests in it concurrently."""
+    """One run of a job. Several threads and tasks may make requests in a run concurrently."""
 
     def __init__(
-        self, niceness: int | None = None, stored: object = None, room: Room | None = None
+        self,
+        niceness: int | None = None,
+        stored: object = None,
+        worker_lanes: WorkerLanes | None = None,
     ) -> None:
-        """``stored`` is what :meth:`hand_back` returned in the former run. ``room`` is what the
-        jobs of its worker share.
+        """``stored`` is the result of :meth:`hand_back` in the previous run. All jobs of a worker
+        share ``worker_lanes``.
         """
         self.niceness = niceness
-        """Applies to requests that have no niceness in their arguments or their connection."""
+        """The default for requests where neither the call nor the connection sets a niceness."""
         self.scoping: JobScoping | None = None
-        """The tenant of requests that have none, and the scopes that follow their own."""
+        """The default tenant of requests, and the scopes to append to each request's scopes."""
         self.label: str | None = None
         """The label of requests that have none: see :func:`to_label`."""
         self.handover = Handover(stored)
         self.can_run_again = True
-        """If not, no deferral is recorded or repeated, and its error is like any other."""
+        """If false, deferrals are neither recorded nor echoed, and act as ordinary errors."""
         self.interruption: BaseException | None = None
         """The first error other than a deferral by which the integration has ended a request."""
         self.is_running = False
-        self.room = room or Room()
+        self.worker_lanes = worker_lanes or WorkerLanes()
         self.seat: Seat | None = None
-        """Bounds the jobs that have begun, in a worker that lends its slots."""
-        self.is_plain = False
-        """Whether later calls queue like first calls."""
+        """The admission permit for the first call. Set only if the worker lends worker slots."""
+        self.keeps_arrival_order = False
+        """Whether later calls queue by arrival, instead of going ahead of other jobs'
+        first calls.
+        """
         self.defers_eagerly = False
-        self.brief_seconds = math.inf
-        """A call waits for longer than this only to spare its job a deferral, which would have come
-        before a longer timeout. So no such timeout applies, and a cancellation defers the job.
+        self.brief_wait_seconds = math.inf
+        """A call waits longer than this time only to avoid a deferral. The deferral would have come
+        before any longer timeout, so such a timeout is suspended, and a cancellation during the
+        extended wait defers the job.
         """
         self.calls = 0
-        """The number of requests that got their slot in this run."""
-        self._members: dict[LaneKey, Member] = {}
+        """The number of requests granted in this run."""
+        self._members: dict[LaneKey, LaneMember] = {}
         self.deferrals = Deferrals()
         self._waiting: set[Wait] = set()
         self._refusal: BaseException | None = None
@@ -172,25 +176,25 @@ class Job:
         """See :func:`niceness_for`."""
         return niceness if niceness is not None or connection.niceness else self.niceness
 
-    def deciding(self) -> AbstractContextManager[object]:
-        """Surrounds :meth:`defer_after` and :meth:`on_wait`, so that two jobs never both take the
-        last waiting capacity of their worker.
+    def capacity_lock(self) -> AbstractContextManager[object]:
+        """Returns the lock to hold around :meth:`defer_after` and :meth:`on_wait`, so that two jobs
+        never both take the worker's last waiting capacity.
         """
-        return self.room.lock()
+        return self.worker_lanes.lock()
 
-    def defer_after(self, member: Member) -> float | None:
-        """How long a request that begins now may wait, in seconds; ``None`` means without end."""
+    def defer_after(self, member: LaneMember) -> float | None:
+        """Returns the patience of a request sent now, in seconds. ``None`` means unbounded."""
         return None
 
-    def holds_back(self, member: Member) -> bool:
-        """Whether a call is deferred even if there is room."""
+    def forces_deferral(self, member: LaneMember) -> bool:
+        """Whether a call must be deferred even if the limit has capacity."""
         return False
 
-    def passes_backlog(self, member: Member) -> bool:
+    def overtakes_backlog(self, member: LaneMember) -> bool:
         """Whether even a first call goes before the first calls of other jobs."""
         return False
 
-    def admit(self, member: Member) -> str | None:
+    def admit(self, member: LaneMember) -> str | None:
         """Called before a first call. If the job must not begin now, returns the id of the lane in
         which the job queues instead.
         """
@@ -200,18 +204,18 @@ class Job:
         """Whether the job has a call that is neither granted nor deferred yet."""
         return any(not wait.is_deferred for wait in self._waiting.copy())
 
-    def on_wait(self, member: Member) -> None:
-        """Called when a request is sent that may wait."""
+    def on_wait(self, member: LaneMember) -> None:
+        """Called before sending a request with a patience other than 0."""
 
     def waiting(self, wait: Wait) -> AbstractContextManager[object]:
-        """Surrounds the wait of each request, in the caller's thread or task. It ends before the
-        caller gets the slot. If it raises then, the slot is returned.
+        """Surrounds the wait of each request, in the caller's thread or task. The context exits
+        before the caller gets the slot. If the exit raises an error, the slot is given back.
         """
         return nullcontext()
 
     @contextmanager
     def running(self) -> Iterator[None]:
-        """Makes this the job of the code in a ``with`` block, and of the tasks that it starts."""
+        """Sets the current job for a ``with`` block, and for tasks started in the block."""
         token = _current.set(self)
         self.is_running = True
         try:
@@ -220,11 +224,12 @@ class Job:
             self.is_running = False
             _current.reset(token)
             for member in tuple(self._members.values()):
-                self.room.leave(member)
+                self.worker_lanes.leave(member)
             self._end_holds()
 
     def _end_holds(self) -> None:
-        # Frameworks keep the tracebacks of failed jobs, and with them the permits in their frames.
+        # Garbage collection is not enough: frameworks keep the tracebacks of failed jobs, whose
+        # frames refer to the permits.
         for reference in self._holders.valuerefs():
             permit = reference()
             # A call that outlives the job ends its hold itself.
@@ -240,45 +245,48 @@ class Job:
         return self.deferrals.find(error)
 
     def reason_to_rerun(self, error: BaseException | None) -> Deferral | None:
-        """The deferral for which the job must run again: an imposed one, or the one that it has
-        raised. ``error`` is what the job raised, or ``None`` if it returned.
+        """Returns the deferral for which the job must run again, whether imposed or raised by the
+        job. ``error`` is the job's exception, or ``None`` if the job returned.
         """
         found = [self.deferral_of(error), *self.deferrals.imposed.copy().values()]
         return latest(list(filter(None, found)))
 
     def keeps_progress(self, error: BaseException | None) -> bool:
-        """Whether the progress that the job saved while it was interrupted counts.
+        """Whether progress saved after an interruption is safe to keep.
 
-        It does if the first interruption is what ended the job. Otherwise the job has swallowed
-        it, and the progress may be past an item that was skipped.
+        The progress is safe if the first interruption ended the job. Otherwise user code has
+        swallowed the interruption, and may have saved progress past a skipped item.
         """
         imposed = self.deferrals.imposed.copy().values()
         first = next((deferral.error for deferral in imposed), self.interruption)
         return first is None or any(cause is first for cause in related(error))
 
-    def look_again(self) -> None:
-        """Raises a new deferral unless the job's turn is near, or only its code can find out."""
-        if (found := self._probe()) is not None:
-            self._judge(*found[:2], look(found[0], found[1].cost, found[2]))
+    def poll_before_run(self) -> None:
+        """Polls before user code runs, and raises a new deferral if the job's turn is still far
+        away. Does nothing if the worker cannot poll, for example without a template for the lane.
+        """
+        if (poll := self._initial_poll()) is not None:
+            self._defer_if_early(poll, send_poll(poll))
 
-    async def look_again_async(self) -> None:
-        """Same as :meth:`look_again`, for asyncio."""
-        if (found := self._probe()) is not None:
-            self._judge(*found[:2], await look_async(found[0], found[1].cost, found[2]))
+    async def poll_before_run_async(self) -> None:
+        """Same as :meth:`poll_before_run`, for asyncio."""
+        if (poll := self._initial_poll()) is not None:
+            self._defer_if_early(poll, await send_poll_async(poll))
 
-    def _probe(self) -> tuple[Probe, Look, str] | None:
-        stored = self.handover.look
-        probe = stored and self.room.probe_of(stored.lane)
-        if not stored or not probe or not self.can_run_again:
+    def _initial_poll(self) -> Poll | None:
+        stored = self.handover.poll_target
+        template = stored and self.worker_lanes.template_of(stored.lane)
+        if not stored or not template or not self.can_run_again:
             return None
-        ticket = self.tickets.get(key_of(probe.connection))
-        is_patient = self.defer_after(self.member_of(probe.lane.key)[1]) is None
-        return None if ticket is None or is_patient else (probe, stored, ticket)
+        ticket = self.tickets.get(key_of(template.connection))
+        never_defers = self.defer_after(self.member_of(template.lane.key).member) is None
+        return None if ticket is None or never_defers else Poll(template, stored, ticket)
 
-    def _judge(self, probe: Probe, stored: Look, error: Deferred | None) -> None:
+    def _defer_if_early(self, poll: Poll, error: Deferred | None) -> None:
         if error is None:
             return
-        key, (_, member) = key_of(probe.connection), self.member_of(probe.lane.key)
+        key, stored = key_of(poll.template.connection), poll.target
+        member = self.member_of(poll.template.lane.key).member
         self.tickets[key] = error.ticket
         member.is_concurrent |= error._max_concurrent > 0
         patience = self.defer_after(member) if stored.patience is None else stored.patience
@@ -292,17 +300,17 @@ class Job:
         return max(deferral.delay - deferral.age, 0)
 
     def hand_back(self, deferral: Deferral | None = None) -> dict[str, object]:
-        """Ends this run in favour of another, and returns the JSON object to store for that one.
+        """Ends this run, and returns the JSON handover to store for the next run.
 
-        Threads and tasks of this run may still be alive. Their waits end, and their later requests
-        fail, because the next run repeats them. The refusal is bounded like an echo, because such
-        a task may also serve other jobs.
+        Threads and tasks of this run may still be alive. Waiting requests end and new requests
+        fail, because the next run repeats the calls. New requests fail only for ``ECHO_SECONDS``,
+        because a surviving task may also serve other jobs.
         """
         self._handed_back_at = monotonic()
         self.end_waits(asyncio.CancelledError("the job runs again"), is_imposed=False)
         handover = self.handover
-        handover.next_stays |= handover.stays and self.calls == 0
-        handover.look = None if deferral is None else deferral.look
+        handover.next_must_wait |= handover.must_wait and self.calls == 0
+        handover.poll_target = None if deferral is None else deferral.poll_target
         return handover.to_json()
 
     def record(self, error: BaseException) -> None:
@@ -319,20 +327,18 @@ class Job:
         self.end_waits(self._refusal)
 
     def end_waits(self, error: BaseException, *, is_imposed: bool = True) -> None:
-        """Same as :meth:`interrupt`, but later requests are served. The error is recorded if it is
-        imposed and ends a wait.
+        """Same as :meth:`interrupt`, but later requests are served. With ``is_imposed``, the error
+        is recorded if any call was waiting.
         """
         for wait in self._waiting.copy():
             if is_imposed:
                 self.record(error)
             wait.interrupt(error)
 
-    def reconsider(self) -> None:
-        """Lets the waiting calls ask again, because :meth:`defer_after` has changed. Any thread may
-        call this.
-        """
+    def resend(self) -> None:
+        """Resends the waiting requests, because the job's patience has changed. Thread-safe."""
         for wait in self._waiting.copy():
-            wait.reconsider()
+            wait.resend()
 
     def acquire(
         self, create: partial[PendingAcquire], acquire: Callable[[PendingAcquire], Slot]
@@ -346,8 +352,8 @@ class Job:
                 # A loop of retries must let other threads run.
                 time.sleep(0)
                 raise error
-            if (held := call.hold_back()) is not None:
-                call.defer(look(*held))
+            if (poll := call.check_admission()) is not None:
+                call.defer(poll, send_poll(poll))
             with call.sending() as wait:
                 call.slot = run(wait.steps(), acquire) if wait else acquire(call.pending)
             if call.slot is not None:
@@ -362,8 +368,8 @@ class Job:
             if (error := call.refusal()) is not None:
                 await asyncio.sleep(0)
                 raise error
-            if (held := call.hold_back()) is not None:
-                call.defer(await look_async(*held))
+            if (poll := call.check_admission()) is not None:
+                call.defer(poll, await send_poll_async(poll))
             with call.sending() as wait:
                 answer = run_async(wait.steps(), acquire) if wait else acquire(call.pending)
                 call.slot = await answer
@@ -371,24 +377,27 @@ class Job:
                 return call.slot
 
     def refuses_calls(self) -> bool:
-        """Whether it was handed back a moment ago."""
+        """Whether the job was handed back within the last ``ECHO_SECONDS``."""
         return monotonic() - self._handed_back_at < ECHO_SECONDS
 
-    def member_of(self, key: LaneKey) -> tuple[Room, Member]:
-        """Its membership in a lane, and the room of that."""
+    def member_of(self, key: LaneKey) -> Membership:
+        """Returns the run's membership in a lane, and joins the lane on first use."""
         if not self.is_running:
-            # Code that outlives its job does not count against the worker.
-            return (room := Room()), room.join(key)
-        with self.room.lock():
-            member = self._members.get(key) or self._members.setdefault(key, self.room.join(key))
-        return self.room, member
+            # Code that outlives the job gets separate lanes, and so uses no waiting capacity.
+            separate = WorkerLanes()
+            return Membership(separate, separate.join(key))
+        with self.worker_lanes.lock():
+            member = self._members.get(key) or self._members.setdefault(
+                key, self.worker_lanes.join(key)
+            )
+        return Membership(self.worker_lanes, member)
 
     @contextmanager
     def interruptible(self, wait: Wait) -> Iterator[None]:
-        """Lets :meth:`interrupt` end a wait, and counts it in its room."""
+        """Registers a wait with the worker's lanes, and lets :meth:`interrupt` end the wait."""
         # Added before the check, so that a concurrent interruption is not missed.
         self._waiting.add(wait)
-        wait.room.ask(wait.member)
+        wait.worker_lanes.begin_wait(wait.member)
         try:
             if self._refusal is not None:
                 self.record(self._refusal)
@@ -396,9 +405,10 @@ class Job:
             yield
             if wait.interruption is not None:
                 raise wait.interruption from None
-            # Counted while the call is still open, so that a parallel call sees one of the two.
-            with wait.room.lock():
+            # Count the grant before closing the call, so that a parallel call always sees either an
+            # open call or a begun job.
+            with wait.worker_lanes.lock():
                 self.calls += 1
         finally:
-            wait.room.end_wait(wait.member)
+            wait.worker_lanes.end_wait(wait.member)
             self._waiting.discard(wait)

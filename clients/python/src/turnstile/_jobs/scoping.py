@@ -1,6 +1,6 @@
-"""Combines the scopes and the tenant that a call, its connection and its job state.
+"""Merges the scopes and the tenants of a call, the connection and the running job.
 
-Promises: no scope is dropped. Those of the call come first, and those of the job last.
+Promises: no scope is dropped. The call's scopes come first, and the job's scopes last.
 """
 
 from __future__ import annotations

@@ -9,7 +9,7 @@ This package needs the extra ``temporal``.
 
 # This import comes first, because the others fail with less helpful errors.
 from . import _version  # noqa: F401
-from ._patience import DEFERRED_ERROR_TYPE
+from ._deadlines import DEFERRED_ERROR_TYPE
 from ._plugin import TurnstilePlugin
 
 __all__ = ["DEFERRED_ERROR_TYPE", "TurnstilePlugin"]

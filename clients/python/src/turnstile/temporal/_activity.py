@@ -19,9 +19,9 @@ from temporalio.worker import (
 )
 
 from ._attempt import CANCELLATIONS, Attempt, Settings, is_stopped_by_worker
+from ._deadlines import DEFERRED_ERROR_TYPE
 from ._heartbeats import Heartbeats
 from ._niceness import niceness_of
-from ._patience import DEFERRED_ERROR_TYPE
 from ._scoping import scoping_of
 
 _MIN_DELAY = timedelta(milliseconds=1)
@@ -50,13 +50,13 @@ class ActivityInterceptor(ActivityInboundInterceptor):
         attempt.scoping = scoping
         try:
             with attempt.running():
-                await attempt.look_again_async()
+                await attempt.poll_before_run_async()
                 result = await super().execute_activity(input)
         except BaseException as error:
-            # Others are the SDK's control flow, such as an asynchronous completion.
+            # Other exceptions are the SDK's control flow, such as an asynchronous completion.
             is_failure = isinstance(error, (Exception, asyncio.CancelledError))
             replacement = self._end(attempt, error) if is_failure else None
-            # Such as the other requests of `asyncio.gather`. The next attempt repeats them.
+            # Requests may still wait, as in `asyncio.gather`. The next attempt repeats the calls.
             attempt.end_waits(asyncio.CancelledError("the activity has ended"), is_imposed=False)
             if replacement is None or replacement is error:
                 raise

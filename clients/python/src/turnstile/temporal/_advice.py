@@ -11,7 +11,7 @@ from .._sessions.causes import explain_call
 from ..v1 import throttle_pb2 as v1
 
 DEFAULT_NICENESS = 2
-"""That of Temporal's default priority key, 3."""
+"""The niceness of Temporal's default priority key, 3."""
 
 _EXPLAIN_INTERVAL_SECONDS = 1.0
 
@@ -25,27 +25,29 @@ class Advice:
         self._watches_reserves, self._watches_slots = watches_reserves, True
         self._explain_at = 0.0
 
-    def of_kept_slot(self, activity_type: str, lacks: list[str]) -> None:
-        """Warns of an activity whose options do not allow it to lend its slot."""
+    def warn_of_kept_slot(self, activity_type: str, missing_options: list[str]) -> None:
+        """Warns that an activity's options prevent lending the worker slot."""
         if self._watches_slots:
             self._watches_slots = False
             _log.warning(
                 "the activity %s keeps its slot of the worker while it waits. To let other "
                 "activities use the slot, give it %s",
                 activity_type,
-                " and ".join(lacks),
+                " and ".join(missing_options),
             )
 
-    def of_wait(self, wait: Wait) -> None:
-        """Asks the node whether an activity without a priority waits beside a reserve."""
+    def check_wait(self, wait: Wait) -> None:
+        """Queries the node whether a reserve blocks an activity without a priority."""
         if self._watches_reserves and (now := time.monotonic()) >= self._explain_at:
             self._explain_at = now + _EXPLAIN_INTERVAL_SECONDS
             # A fake client has no session.
             if (sessions := getattr(wait.client, "sessions", None)) is not None:
                 sessions.first.call(explain_call(wait.pending, now)).add_done_callback(self._read)
 
-    def of_reserve(self, up_to_niceness: int | None) -> None:
-        """Warns of such an activity, unless its limit has no reserve that is closed to it."""
+    def warn_of_reserve(self, up_to_niceness: int | None) -> None:
+        """Warns if an activity without a priority waits for a limit whose reserve excludes the
+        activity.
+        """
         if self._watches_reserves and up_to_niceness in range(DEFAULT_NICENESS):
             self._watches_reserves = False
             _log.warning(
@@ -61,4 +63,4 @@ class Advice:
             cause = v1.ExplainResponse.FromString(answer.result()).cause
             is_free = cause.kind in (v1.CAUSE_KIND_RESERVE, v1.CAUSE_KIND_PACE)
             if is_free and cause.limit.headroom.reserve:
-                self.of_reserve(cause.limit.headroom.up_to_niceness)
+                self.warn_of_reserve(cause.limit.headroom.up_to_niceness)

@@ -24,7 +24,9 @@ from temporalio.worker import Worker
 from . import _niceness, _scoping
 
 _ENCODED_HEADER = "turnstile-scoping-encoded"
-"""It has a name of its own, because former releases fail an activity if its header is not JSON."""
+"""The scoping header after encoding by a payload codec. The name differs, because older releases
+fail an activity permanently if the plain header is not JSON.
+"""
 
 
 class HeaderCodec:
@@ -49,7 +51,8 @@ class HeaderCodec:
         except AttributeError:
             logging.getLogger("turnstile").warning(
                 "with this version of temporalio, the names of tenants and scopes do not pass the "
-                "payload codec: set the client's header_codec_behavior, or upgrade turnstile-client"
+                "payload codec: set the client's header_codec_behavior, or upgrade "
+                "turnstile-client from Turnstile's repository"
             )
             return
 
@@ -66,7 +69,7 @@ class HeaderCodec:
     async def decode(
         self, headers: Mapping[str, Payload], info: activity.Info
     ) -> Mapping[str, Payload]:
-        """The headers of an activity, with those of Turnstile as JSON under their plain names."""
+        """Returns an activity's headers, with Turnstile's headers decoded under the plain names."""
         decoded = dict(headers)
         if _ENCODED_HEADER in headers:
             if not self.is_set:

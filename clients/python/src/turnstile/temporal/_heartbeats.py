@@ -1,8 +1,8 @@
-"""The heartbeats of an activity, which also carry its handover to the next attempt.
+"""The heartbeats of an activity, which also carry the handover to the next attempt.
 
-Promises: details are repeated as they were at the activity's last heartbeat, and the activity never
-sees the handover. That is valid only for the attempt that follows a deferral, so a retry after a
-failure is a new request.
+Promises: a repeated heartbeat has the details that the activity last reported, and the activity
+never sees the handover. A handover is valid only for the attempt that follows a deferral, so a
+retry after a failure is a new request.
 """
 
 from __future__ import annotations
@@ -23,21 +23,21 @@ _HANDOVER = "turnstileTickets"
 
 
 class Heartbeats(ActivityOutboundInterceptor):
-    """Remembers the last heartbeat of one attempt. It is used in the worker's event loop."""
+    """Remembers the last heartbeat of one attempt. Use only in the worker's event loop."""
 
     def __init__(self, outbound: ActivityOutboundInterceptor) -> None:
         super().__init__(outbound)
         info = outbound.info()
         details = list(info.heartbeat_details)
         self.stored: object = None
-        """The handover of the former attempt, if it was deferred."""
+        """The handover of the previous attempt, after a deferral."""
         if details and isinstance(details[-1], Mapping) and _HANDOVER in details[-1]:
             envelope = details.pop()
             if envelope.get("attempt") == info.attempt - 1:
                 self.stored = envelope[_HANDOVER]
             info = dataclasses.replace(info, heartbeat_details=details)
         self.is_interrupted: Callable[[], bool] = lambda: False
-        """While this holds, new details are held back. They may be past a skipped item."""
+        """While true, new details are buffered, because the progress may be past a skipped item."""
         self._info = info
         self._details = _snapshot(details)
         self._held_back: tuple[Any, ...] | None = None
@@ -69,8 +69,8 @@ class Heartbeats(ActivityOutboundInterceptor):
             self.repeat_after(0)
 
     def finish(self, keeps_progress: bool, handover: Mapping[str, object] | None) -> None:
-        """Sends what the next attempt needs: the details that were held back if they count, and
-        the handover. The SDK delivers the last heartbeat with the attempt's failure.
+        """Sends the handover, and with ``keeps_progress`` the buffered details. The SDK delivers
+        the last heartbeat with the attempt's failure.
         """
         details = self._held_back if keeps_progress else None
         if handover is not None:

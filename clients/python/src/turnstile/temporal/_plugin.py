@@ -13,7 +13,7 @@ from temporalio import worker
 from temporalio.client import WorkflowHistory
 
 from .. import _check
-from .._jobs.room import Room
+from .._jobs.worker_lanes import WorkerLanes
 from ..errors import InvalidInput
 from ._activity import ActivityInterceptor
 from ._advice import DEFAULT_NICENESS, Advice
@@ -98,7 +98,7 @@ class TurnstilePlugin(worker.Plugin):
             # The other half of the slots is for activities that can run.
             seats, max_waiting = None, min(self._max_waiting, count // 2)
         settings = Settings(
-            room=Room(),
+            worker_lanes=WorkerLanes(),
             max_waiting=max_waiting,
             seats=seats,
             is_serial=count == 1,
@@ -112,7 +112,8 @@ class TurnstilePlugin(worker.Plugin):
             defer_after=self._defer_after,
             default_niceness=self._default_niceness,
         )
-        # It comes first, so that the others run inside the job, and never see the tickets.
+        # First in the list, so that other interceptors run inside the job and never see the
+        # tickets.
         own = _Interceptor(settings)
         config["interceptors"] = [own, *interceptors]
         if self._heartbeat_interval is not None:

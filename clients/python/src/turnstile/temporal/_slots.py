@@ -1,7 +1,8 @@
-"""The activity slots of a worker, which waiting activities lend to others.
+"""The activity slots of a worker. A waiting activity *lends* its slot: the worker may start one
+more activity meanwhile.
 
-The worker takes no new activity while all slots are in use and not lent, or while new activities
-would find no seat. But it always goes on polling for a few, which may be urgent.
+The worker stops polling Temporal while all slots are in use and not lent, or while new activities
+would find no seat. The worker still fetches a few activities, which may be urgent.
 """
 
 from __future__ import annotations
@@ -23,13 +24,13 @@ from temporalio.worker import (
 from ._version import VERSION
 
 _FIRST_SAFE_VERSION = (1, 31)
-"""Former versions deadlock with any slot supplier that is written in Python. Their core calls
-``mark_slot_used``, which needs the GIL, while it locks its table of activities. A heartbeat holds
-the GIL while it waits for that lock.
+"""Older versions deadlock with any slot supplier written in Python. The SDK's core calls
+``mark_slot_used``, which needs the GIL, while holding the lock of the activity table. A heartbeat
+holds the GIL while waiting for the same lock.
 """
 
 _POLLING_SHARE = 0.25
-"""This share of the slots goes on polling, so that urgent activities do not arrive one by one."""
+"""The fraction of slots that keep polling Temporal, so urgent activities do not arrive singly."""
 
 CAN_LEND = VERSION >= _FIRST_SAFE_VERSION
 """Whether a worker may use :class:`ActivitySlots`."""
@@ -52,20 +53,20 @@ class ActivitySlots(CustomSlotSupplier):
     def __init__(self, count: int, max_lent: int) -> None:
         self.count, self._max_lent = count, max_lent
         self.lock = threading.RLock()
-        """Guards the fields, and those of the seats."""
-        self.present = self.lent = self.seated = self.either = 0
-        """How many activities run, have lent their slots, have a seat, and have done either of
-        these. Call :meth:`serve_pollers` after a change.
-        """
+        """Guards this object and the worker's seats."""
+        self.running = self.lent = self.seated = self.lent_or_seated = 0
+        """The numbers of activities in each state. Call :meth:`serve_pollers` after a change."""
         self._issued = 0
         self._used = 0
-        """The issued slots that are not for polls. One is in use until its result is reported."""
+        """The issued slots that have an activity. A slot is in use until the result is reported."""
         self._owes_poll = False
-        """Whether an activity has ended whose slot the waiting ones would otherwise use up."""
+        """Whether a freed slot must go to a poller, because waiting activities would otherwise use
+        up every freed slot.
+        """
         self._pollers: set[asyncio.Future[None]] = set()
 
     def serve_pollers(self) -> None:
-        """Lets the worker take another activity if it may."""
+        """Wakes the SDK's pollers if the worker may take another activity."""
         with self.lock:
             pollers = tuple(self._pollers) if self._may_poll() else ()
         for poller in pollers:
@@ -75,7 +76,7 @@ class ActivitySlots(CustomSlotSupplier):
 
     def _may_poll(self) -> bool:
         is_free = self._issued < self.count + min(self.lent, self._max_lent)
-        arriving = self._issued - self._used + self.present - self.either
+        arriving = self._issued - self._used + self.running - self.lent_or_seated
         is_owed = self._owes_poll and arriving < self.count * _POLLING_SHARE
         return (is_free or is_owed) and (arriving <= 0 or arriving + self.seated < 2 * self.count)
 

@@ -1,7 +1,7 @@
-"""Checks the waiting activities of one worker.
+"""Checks the waiting activities of one worker periodically, with one timer.
 
-One timer checks all of them at short intervals. The SDK reports the cancellation of a threaded
-activity only by an event for threads, so it can't be awaited.
+A timer is needed because the SDK reports the cancellation of a threaded activity only by a
+threading event, which cannot be awaited.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ class _Wait:
 
 
 class Watch:
-    """Lends the slots of waiting activities, and lets them check. Any thread may wait."""
+    """Lends the slots of waiting activities, and calls each activity's ``check``. Thread-safe."""
 
     def __init__(self, seats: Seats | None) -> None:
         self._seats = seats

@@ -1,17 +1,17 @@
 /**
- * The jobs that a worker has deferred, so that it can wake the next ones when there is room.
+ * Tracks the jobs that a worker has deferred, to wake the next job early when a limit has capacity.
  *
- * Promises: only a job that is still delayed by Turnstile is woken. Nothing is lost if this fails
- * or forgets a job, because each one also returns by itself.
+ * Promises: only a job that is still delayed by Turnstile is woken. Waking is best effort, because
+ * every job also returns when the delay ends.
  */
 import type { Lane } from "../jobs/lane.js";
 import { laneOf, type QueueJob } from "./job_data.js";
 
-/** The oldest jobs of a lane are kept. The others are noted again when they look. */
+/** Only the oldest jobs of a lane are tracked. Other jobs are added again after a poll. */
 const MAX_PER_LANE = 1000;
 const MAX_IN_ALL = 50_000;
 
-interface Sleeper {
+interface DeferredJob {
   readonly id: string;
   /** When the job was added to its queue. */
   readonly timestamp: number;
@@ -26,10 +26,12 @@ interface StoredJob {
   promote(): Promise<void>;
 }
 
-export class Sleepers {
-  /** Oldest first. A lane that the worker forgets takes its sleepers along. */
-  readonly #byLane = new WeakMap<Lane, Sleeper[]>();
-  readonly #forgotten = new FinalizationRegistry<Sleeper[]>((all) => (this.#count -= all.length));
+export class DeferredJobs {
+  /** The jobs of each lane, oldest first. The list is garbage-collected with the lane. */
+  readonly #byLane = new WeakMap<Lane, DeferredJob[]>();
+  readonly #forgotten = new FinalizationRegistry<DeferredJob[]>(
+    (all) => (this.#count -= all.length),
+  );
   #count = 0;
 
   add(lane: Lane, { id, timestamp = 0 }: QueueJob): void {
@@ -46,23 +48,24 @@ export class Sleepers {
 
   remove(lane: Lane, { id }: QueueJob): void {
     const all = this.#byLane.get(lane) ?? [];
-    const index = all.findIndex((sleeper) => sleeper.id === id);
+    const index = all.findIndex((deferred) => deferred.id === id);
     if (index >= 0) this.#count -= all.splice(index, 1).length;
   }
 
-  /** Wakes the first job of a lane. `sibling` is any job of the same worker. It never rejects. */
+  /** Wakes the first job of a lane. `sibling` is any job of the same worker. Never rejects. */
   async wake(lane: Lane, sibling: QueueJob): Promise<void> {
-    const [all = [], queue] = [this.#byLane.get(lane), Reflect.get(sibling, "queue") as unknown];
+    const all = this.#byLane.get(lane) ?? [];
+    const queue: unknown = Reflect.get(sibling, "queue");
     if (queue === undefined) return;
     for (let next = all.shift(); next !== undefined; next = all.shift()) {
       this.#count -= 1;
       try {
         const job = await (sibling.constructor as unknown as JobClass).fromId(queue, next.id);
-        // Another worker may have run it since.
+        // Another worker may have run the job meanwhile.
         if (job === undefined || laneOf(job.data) !== lane.id) continue;
         await job.promote();
       } catch {
-        // It is on its way already, or the worker has closed.
+        // The job is no longer delayed, or the worker has closed.
       }
       return;
     }
@@ -70,7 +73,7 @@ export class Sleepers {
 }
 
 /** The jobs of one `addBulk` have the same time, and numbers as their ids. */
-function isBefore(one: Sleeper, other: Sleeper): boolean {
+function isBefore(one: DeferredJob, other: DeferredJob): boolean {
   if (one.timestamp !== other.timestamp) return one.timestamp < other.timestamp;
   return Number(one.id) < Number(other.id);
 }

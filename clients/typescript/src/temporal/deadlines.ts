@@ -1,23 +1,26 @@
-/** Decides from the options of an activity how long its calls may wait in the worker. */
+/** Derives from an activity's options how long calls may wait in the worker. */
 import { clock } from "../clock.js";
 import type { ActivityContext } from "./heartbeats.js";
 
 export const DEFERRED_TYPE = "TurnstileDeferred";
 
-/** The time in Temporal's queue is free, so a lent slot leaves most of the time-out for work. */
+/**
+ * Bounds for the fraction of the timeout reserved for work. Without lending, the activity would
+ * have waited in Temporal's task queue, where the start-to-close timeout does not run.
+ */
 const MIN_WORK_SHARE = 0.5;
 const MAX_WORK_SHARE = 0.9;
-/** An attempt that keeps its slot is deferred this much before its time-out. */
-const LAST_MS = 1000;
-const LAST_SHARE = 0.1;
+/** A waiting attempt is deferred before the timeout, by the smaller of the two margins. */
+const TIMEOUT_MARGIN_MS = 1000;
+const TIMEOUT_MARGIN_SHARE = 0.1;
 
-export class Patience {
+export class Deadlines {
   /** When the attempt times out, by `clock.now`. */
   readonly endsAt: number;
   /** How many attempts could follow a deferral. None if the SDK does not report the policy. */
   readonly attemptsLeft: number;
-  /** What the activity's options lack for a backlog to wait safely outside Temporal's queue. */
-  readonly lacks: readonly string[];
+  /** The options that the activity would need in order to lend the worker slot safely. */
+  readonly missingOptions: readonly string[];
   readonly #timeoutMs: number;
   readonly #hasTimeForRetry: boolean;
 
@@ -31,19 +34,19 @@ export class Patience {
     const isFinal = !retryPolicy || retryPolicy.nonRetryableErrorTypes?.includes(DEFERRED_TYPE);
     const attempts = isFinal ? 0 : orInfinity(retryPolicy.maximumAttempts ?? 0);
     this.attemptsLeft = Math.max(attempts - info.attempt, 0);
-    this.lacks = [
+    this.missingOptions = [
       ...(heartbeatTimeoutMs > 0 ? [] : ["a heartbeatTimeout"]),
       ...(attempts === Infinity ? [] : ["a retry policy without maximumAttempts"]),
     ];
   }
 
-  /** Until when a call can wait before its attempt would time out, if another one can follow. */
-  get lastAt(): number {
-    return this.#before(Math.min(LAST_MS, this.#timeoutMs * LAST_SHARE));
+  /** When a waiting call must be deferred. Infinite if no other attempt can follow. */
+  get waitDeadline(): number {
+    return this.#before(Math.min(TIMEOUT_MARGIN_MS, this.#timeoutMs * TIMEOUT_MARGIN_SHARE));
   }
 
-  /** Until when a first call can wait with a lent slot, if the work then takes `workMs`. */
-  beginsBy(workMs: number): number {
+  /** Returns the latest time for a first call that leaves enough of the timeout for the work. */
+  firstCallDeadline(workMs: number): number {
     const keptMs = Math.max(workMs, this.#timeoutMs * MIN_WORK_SHARE);
     return this.#before(Math.min(keptMs, this.#timeoutMs * MAX_WORK_SHARE));
   }

@@ -1,4 +1,4 @@
-"""Decides from the options of an activity how long its calls may wait in the worker."""
+"""Derives from an activity's options how long calls may wait in the worker."""
 
 from __future__ import annotations
 
@@ -14,14 +14,16 @@ DEFERRED_ERROR_TYPE = "TurnstileDeferred"
 """The ``type`` of the ``ApplicationError`` with which a deferred attempt ends."""
 
 _MIN_WORK_SHARE, _MAX_WORK_SHARE = 0.5, 0.9
-"""The time in Temporal's queue is free, so a lent slot leaves most of the timeout for the work."""
+"""Bounds for the fraction of the timeout reserved for work. Without lending, the activity would
+have waited in Temporal's task queue, where the start-to-close timeout does not run.
+"""
 
-_LAST_SECONDS, _LAST_SHARE = 1.0, 0.1
-"""An attempt that keeps its slot is deferred this much before its timeout."""
+_TIMEOUT_MARGIN_SECONDS, _TIMEOUT_MARGIN_SHARE = 1.0, 0.1
+"""A waiting attempt is deferred before the timeout, by the smaller of the two margins."""
 
 
-class Patience:
-    """The times of one attempt, by ``time.monotonic``."""
+class Deadlines:
+    """The deadlines of one attempt, by ``time.monotonic``."""
 
     def __init__(self, info: activity.Info) -> None:
         self._timeout = seconds_of(info.start_to_close_timeout)
@@ -33,17 +35,23 @@ class Patience:
         is_final = info.is_local or DEFERRED_ERROR_TYPE in (policy.non_retryable_error_types or ())
         attempts = 0 if is_final else policy.maximum_attempts or math.inf
         self.can_run_again = attempts > info.attempt
-        self.saves_attempts = attempts < math.inf
-        """If so, an attempt uses all its time, whatever a node estimates."""
-        self.lacks = [] if info.heartbeat_timeout else ["a heartbeat_timeout"]
-        """What the activity's options lack for a backlog to wait safely in the worker."""
-        self.lacks += ["a retry policy without maximum_attempts"] if self.saves_attempts else []
+        self.has_limited_attempts = attempts < math.inf
+        """With limited attempts, an attempt waits until the deadline, whatever a node estimates."""
+        self.missing_options = [] if info.heartbeat_timeout else ["a heartbeat_timeout"]
+        """The options that the activity would need in order to lend the worker slot safely."""
+        self.missing_options += (
+            ["a retry policy without maximum_attempts"] if self.has_limited_attempts else []
+        )
         self._has_retry = self.can_run_again and self._timeout < total
-        self.last_at = self._before(min(_LAST_SECONDS, self._timeout * _LAST_SHARE))
-        """Until when a call can wait, if another attempt can follow."""
+        self.wait_deadline = self._before(
+            min(_TIMEOUT_MARGIN_SECONDS, self._timeout * _TIMEOUT_MARGIN_SHARE)
+        )
+        """When a waiting call must be deferred. Infinite if no other attempt can follow."""
 
-    def begins_by(self, work_seconds: float) -> float:
-        """Until when a first call can wait with a lent slot, if the work then takes this long."""
+    def first_call_deadline(self, work_seconds: float) -> float:
+        """Returns the latest time for a first call that leaves enough of the timeout
+        for the work.
+        """
         kept = max(work_seconds, self._timeout * _MIN_WORK_SHARE)
         return self._before(min(kept, self._timeout * _MAX_WORK_SHARE))
 
