@@ -87,7 +87,7 @@ impl Node {
         let upstreams = watch::Sender::new(upstreams);
         let router = Arc::new(Router::new(
             route,
-            (stopped.subscribe(), runs.interregnum()),
+            (stopped.subscribe(), runs.between_clusters()),
             clock,
             max_in_flight,
         ));

@@ -45,7 +45,7 @@ use crate::engine::time::Timestamp;
 use crate::events;
 use crate::opaque::OpaqueArc;
 use crate::owner::{Admission, Admitted, GrantedSlot, OwnersHandle};
-use crate::peers::Interregnum;
+use crate::peers::BetweenClusters;
 use crate::stop_reason::StopReason;
 
 /// How long a failed call waits for the node to publish why it has stopped.
@@ -61,7 +61,7 @@ pub struct Router {
     stopped: StopReceiver,
     /// One wait for all requests. A wait of its own would take each of them 120 bytes.
     until_stopped: Shared<BoxFuture<'static, ()>>,
-    interregnum: Interregnum,
+    between_clusters: BetweenClusters,
     clock: Clock,
     admission: Admission,
     runtime: Handle,
@@ -81,7 +81,7 @@ pub struct RoutedGrant {
 impl Router {
     pub(crate) fn new(
         route: Route,
-        (stopped, interregnum): (StopReceiver, Interregnum),
+        (stopped, between_clusters): (StopReceiver, BetweenClusters),
         clock: Clock,
         max_in_flight: usize,
     ) -> Self {
@@ -94,7 +94,7 @@ impl Router {
             stopped,
             // A task without cooperative budget would wake all others that share the wait.
             until_stopped: coop::unconstrained(until_stopped).boxed().shared(),
-            interregnum,
+            between_clusters,
             clock,
             admission,
             runtime,
@@ -112,9 +112,9 @@ impl Router {
         self.clock
     }
 
-    /// Whether the node's cluster has ended, and its heir does not grant yet.
+    /// Whether the node's cluster has ended, and its successor does not grant yet.
     pub(crate) fn is_between_clusters(&self) -> bool {
-        self.interregnum.lasts(self.clock.now())
+        self.between_clusters.is_active(self.clock.now())
     }
 
     /// The owners of this node.

@@ -44,7 +44,7 @@ pub enum Fault {
     LeaseShrunkEarly,
     /// What leases have given up does not count any more.
     EndedLeaseForgotten,
-    /// A cluster keeps its mandate for ever, so it goes on granting beside its heir.
+    /// A cluster keeps its mandate for ever, so it goes on granting beside its successor.
     OldGenerationGrants,
     /// The ledger charges the connection for a call although one of its scopes has no room.
     PartialCharge,

@@ -18,7 +18,7 @@
 //! - The answers of the name server are as old as the time to live allows for A and B, or for the
 //!   other nodes, and current for the rest. Both cases are explored.
 //! - The first voter that reaches a majority of the voters leads. The voters never change, so an
-//!   heir needs no other node for its quorum. All other nodes of a cluster are learners.
+//!   successor needs no other node for its quorum. All other nodes of a cluster are learners.
 //! - States that differ only in their time, or in ages beyond the longest wait, count as one.
 //! - No node leaves gracefully, and there are no charges. The simulator has both.
 //! - Kubernetes reports a change within a second, and loses no write. The simulator is harsher.
@@ -41,8 +41,8 @@ use self::model::Change::{
 use self::model::{Beginning, Event, HealingModel};
 use self::trace::Trace;
 use self::variant::{
-    EMPTY_GRANTS, HEIR_GRANTS, HEIR_YIELDS, LAPSES, NO_RETURN, ONE_MANDATE, RESUMES, TWO_HEIRS,
-    VOTER_RETURNS, Variant,
+    EMPTY_GRANTS, LAPSES, NO_RETURN, ONE_MANDATE, RESUMES, SUCCESSOR_GRANTS, SUCCESSOR_YIELDS,
+    TWO_SUCCESSORS, VOTER_RETURNS, Variant,
 };
 use super::shortest;
 
@@ -71,32 +71,32 @@ fn explore_model(name: &str, model: &HealingModel, situations: &[&'static str]) 
 }
 
 #[test]
-fn voters_that_are_cut_off_never_grant_beside_their_heir() {
+fn voters_that_are_cut_off_never_grant_beside_their_successor() {
     let events: &[Event] = &[&[Cut("AB")], &[Start("DE")], &[Mend]];
     explore(
         "two voters are cut off, and return",
         1,
         events,
-        &[HEIR_GRANTS, VOTER_RETURNS, HEIR_YIELDS],
+        &[SUCCESSOR_GRANTS, VOTER_RETURNS, SUCCESSOR_YIELDS],
     );
 }
 
 #[test]
 fn stale_and_empty_answers_never_let_two_clusters_grant() {
     let events: &[Event] = &[&[Cut("AB"), Start("DE")], &[Unlist("AB")], &[StopDns("AB")]];
-    explore("two voters are replaced while they run", 2, events, &[HEIR_GRANTS, LAPSES]);
+    explore("two voters are replaced while they run", 2, events, &[SUCCESSOR_GRANTS, LAPSES]);
 }
 
 #[test]
-fn paused_voters_never_grant_beside_their_heir() {
+fn paused_voters_never_grant_beside_their_successor() {
     let events: &[Event] = &[&[Pause("AB"), Start("DE")], &[Unlist("AB")], &[Resume]];
-    explore("two voters are paused", 1, events, &[HEIR_GRANTS, VOTER_RETURNS, RESUMES]);
+    explore("two voters are paused", 1, events, &[SUCCESSOR_GRANTS, VOTER_RETURNS, RESUMES]);
 }
 
 #[test]
 fn nodes_that_inherit_at_any_time_never_grant_together() {
     let events: &[Event] = &[&[Cut("AD"), Start("DE")], &[Inherit("A")], &[Inherit("C")]];
-    explore("two nodes inherit at any time", 0, events, &[TWO_HEIRS, HEIR_GRANTS]);
+    explore("two nodes inherit at any time", 0, events, &[TWO_SUCCESSORS, SUCCESSOR_GRANTS]);
 }
 
 #[test]
@@ -109,7 +109,7 @@ fn more_events_at_any_times_never_let_two_clusters_grant() {
             &[&[Cut("AB"), Start("DE")], &[StopDns("ABC")], &[StartDns], &[Mend]],
         ),
         (
-            "the heir dies, and paused voters return",
+            "the successor dies, and paused voters return",
             &[&[Pause("AB"), Start("DE")], &[Kill("C")], &[Unlist("C")], &[Resume]],
         ),
         (
@@ -130,7 +130,7 @@ fn more_events_at_any_times_never_let_two_clusters_grant() {
         ),
     ];
     for (name, events) in explorations {
-        explore(name, 1, events, &[HEIR_GRANTS]);
+        explore(name, 1, events, &[SUCCESSOR_GRANTS]);
     }
 }
 
@@ -148,7 +148,7 @@ fn refute(invariant: &'static str, model: &HealingModel) {
 
 /// The same for a variant whose events are harmless if all rules are kept.
 fn assert_rule_is_needed(variant: Variant, ttl: u8, events: &'static [Event]) {
-    explore(&format!("the events of {variant:?}"), ttl, events, &[HEIR_GRANTS]);
+    explore(&format!("the events of {variant:?}"), ttl, events, &[SUCCESSOR_GRANTS]);
     assert_violates(ONE_MANDATE, variant, ttl, events);
 }
 
@@ -161,9 +161,9 @@ fn a_firewall_that_refuses_connections_lets_two_clusters_grant_only_without_a_de
 }
 
 #[test]
-fn an_heir_that_does_not_wait_out_the_delay_grants_beside_its_predecessor() {
+fn a_successor_that_does_not_wait_out_the_delay_grants_beside_its_predecessor() {
     let events: &[Event] = &[&[Cut("AB")], &[Start("DE"), Unlist("AB"), StopDns("AB")]];
-    assert_rule_is_needed(Variant::HeirSkipsDelay, 0, events);
+    assert_rule_is_needed(Variant::SuccessorSkipsDelay, 0, events);
 }
 
 #[test]
@@ -178,8 +178,8 @@ fn a_failed_lookup_that_renews_the_records_lets_two_clusters_grant() {
 }
 
 #[test]
-fn an_heir_that_does_not_wait_grants_beside_its_predecessor() {
-    assert_rule_is_needed(Variant::HeirDoesNotWait, 6, &[REPLACED]);
+fn a_successor_that_does_not_wait_grants_beside_its_predecessor() {
+    assert_rule_is_needed(Variant::SuccessorDoesNotWait, 6, &[REPLACED]);
 }
 
 #[test]

@@ -128,7 +128,8 @@ impl PermitRef {
 
     async fn renew(group: &mut [(&Self, &mut Renewal)], router: &Router) {
         if router.is_between_clusters() {
-            // A hold is renewed after a third of its lease, so the heir finds more than this left.
+            // A hold is renewed after a third of its lease, so a successor cluster finds more than
+            // this much left.
             let part = |hold: HoldTerms| Renewal::Renewed(hold.lease() / 3);
             for (permit, renewal) in group {
                 **renewal = permit.hold.map_or(Renewal::NotHeld, part);

@@ -73,7 +73,7 @@ pub use self::storage::{LogDamage, StorageError};
 use self::storage::{LogReader, disk_length};
 use self::storage_failure::StorageFailure;
 use self::submitter::Submitter;
-pub(crate) use self::succession::Estate;
+pub(crate) use self::succession::KeptLedger;
 use self::transport::Transport;
 use self::types::{Raft, TypeConfig};
 use crate::clock::{self, Clock};

@@ -106,9 +106,9 @@ impl RecoverableNode {
         Ok(opened)
     }
 
-    /// Opens the data directory of a node that becomes an heir. Even the only voter of a cluster
-    /// does, if its mandate has lapsed.
-    pub(super) async fn open_heir(
+    /// Opens the data directory of a node that becomes a successor. Even the only voter of a
+    /// cluster does, if its mandate has lapsed.
+    pub(super) async fn open_successor(
         path: PathBuf,
         node: NodeId,
         clock: Clock,

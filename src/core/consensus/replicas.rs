@@ -11,7 +11,7 @@ use super::Consensus;
 use super::types::{Metrics, StoredMembership};
 use crate::clock;
 use crate::engine::grant::NodeId;
-use crate::engine::healing::Electorate;
+use crate::engine::healing::VoterSets;
 use crate::engine::membership::{self, KnownReplicas, MembershipChange, Replicas};
 use crate::events;
 
@@ -55,11 +55,11 @@ impl Consensus {
     }
 
     /// The voters according to this node's log.
-    pub(crate) fn electorate(&self) -> Electorate {
+    pub(crate) fn voter_sets(&self) -> VoterSets {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let sets = metrics.membership_config.membership().get_joint_config().iter();
-        Electorate(sets.map(|set| set.iter().copied().map(NodeId::new).collect()).collect())
+        VoterSets(sets.map(|set| set.iter().copied().map(NodeId::new).collect()).collect())
     }
 
     /// On the leader: whether a replica has caught up with the log.

@@ -1,4 +1,4 @@
-//! Turns the storage of a node whose Raft has ended into that of its next run: the heir of its
+//! Turns the storage of a node whose Raft has ended into that of its next run: the successor of its
 //! cluster, or a new node.
 
 use std::sync::Arc;
@@ -16,29 +16,29 @@ use crate::engine::grant::ClusterId;
 
 /// The ledger at the end of a node's log. It outlives the run and its storage.
 #[derive(Debug)]
-pub(crate) struct Estate {
+pub(crate) struct KeptLedger {
     machine: StateMachine,
     term: u64,
 }
 
-impl Estate {
+impl KeptLedger {
     /// Makes the storage of a new node that of a new cluster with this ledger, and that node as its
     /// only voter. Connections are held back for at most `hold`.
     ///
     /// # Errors
     /// When the data directory cannot be written.
-    pub(crate) async fn bequeath(
+    pub(crate) async fn found_successor(
         self,
-        mut heir: OpenedNode,
+        mut successor: OpenedNode,
         hold: Duration,
     ) -> Result<OpenedNode, ConsensusError> {
         // Bound first: after a crash, the node is then one of a cluster without a majority.
-        let identity = Arc::clone(&heir.identity);
+        let identity = Arc::clone(&successor.identity);
         let bound = tokio::task::spawn_blocking(move || identity.bind(ClusterId(rand::random())));
         let inherited = async {
             bound.await.map_err(recovery::failed)?.map_err(recovery::failed)?;
             let (meta, ledger) = self.machine.reader().snapshot();
-            let OpenedNode { node, log, state_machine, .. } = &mut heir;
+            let OpenedNode { node, log, state_machine, .. } = &mut successor;
             state_machine
                 .install_snapshot(&meta, Box::new(ledger))
                 .await
@@ -46,7 +46,7 @@ impl Estate {
             recovery::begin_new_cluster(log, state_machine, *node, self.term, hold).await
         };
         inherited.await.map_err(|error| raft_error(&error))?;
-        Ok(heir)
+        Ok(successor)
     }
 }
 
@@ -56,17 +56,19 @@ impl Consensus {
     ///
     /// # Errors
     /// When the log cannot be read, or the data directory cannot be written.
-    pub(crate) async fn reopen_as_heir(
+    pub(crate) async fn reopen_as_successor(
         &self,
         storage: &Storage,
         hold: Duration,
     ) -> Result<OpenedNode, ConsensusError> {
         let Storage::Disk(path) = storage else {
-            let estate = self.estate().await.map_err(|error| raft_error(&error))?;
-            return estate.bequeath(open(storage, Some(self.node), self.clock).await?, hold).await;
+            let kept = self.kept_ledger().await.map_err(|error| raft_error(&error))?;
+            return kept
+                .found_successor(open(storage, Some(self.node), self.clock).await?, hold)
+                .await;
         };
         let inherited = async {
-            let node = RecoverableNode::open_heir(path.clone(), self.node, self.clock).await?;
+            let node = RecoverableNode::open_successor(path.clone(), self.node, self.clock).await?;
             node.inherit(hold).await
         };
         match inherited.await {
@@ -96,13 +98,13 @@ impl Consensus {
     ///
     /// # Errors
     /// When the log cannot be read.
-    pub(crate) async fn estate(&self) -> Result<Estate, RecoveryError> {
+    pub(crate) async fn kept_ledger(&self) -> Result<KeptLedger, RecoveryError> {
         let (meta, ledger) = self.ledger.snapshot();
         let mut machine = StateMachine::load(SnapshotStore::in_memory(), self.clock)?;
         machine.install_snapshot(&meta, Box::new(ledger)).await.map_err(recovery::failed)?;
         let next = meta.last_log_id.map_or(0, |last| last.index.saturating_add(1));
         let entries = self.log.clone().try_get_log_entries(next..).await;
         machine.apply_all(entries.map_err(recovery::failed)?).await.map_err(recovery::failed)?;
-        Ok(Estate { machine, term: self.raft_status().term })
+        Ok(KeptLedger { machine, term: self.raft_status().term })
     }
 }

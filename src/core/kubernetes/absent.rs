@@ -8,7 +8,7 @@ use tokio::sync::watch;
 use super::{KubernetesError, Needs, View};
 use crate::clock::Clock;
 use crate::engine::grant::{ClusterId, NodeId};
-use crate::engine::healing::{Lease, LeaseVersion, Taking};
+use crate::engine::healing::{ExpectedLease, LeaseWrite};
 
 #[derive(Debug, Clone)]
 pub(crate) struct Kubernetes(Infallible);
@@ -30,7 +30,7 @@ impl Kubernetes {
         match self.0 {}
     }
 
-    pub(crate) fn take_lease(&self, _: Option<(ClusterId, Taking)>) {
+    pub(crate) fn take_lease(&self, _: Option<(ClusterId, LeaseWrite)>) {
         match self.0 {}
     }
 
@@ -38,11 +38,7 @@ impl Kubernetes {
         match self.0 {}
     }
 
-    pub(crate) async fn claim_founding(
-        &self,
-        _: NodeId,
-        _: (Lease, LeaseVersion),
-    ) -> Result<bool, String> {
+    pub(crate) async fn claim_founding(&self, _: NodeId, _: ExpectedLease) -> Result<bool, String> {
         match self.0 {}
     }
 

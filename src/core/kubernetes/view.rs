@@ -8,7 +8,7 @@ use foldhash::fast::FixedState;
 
 use super::pods::{Life, Pods};
 use crate::engine::grant::ClusterId;
-use crate::engine::healing::{Lease, LeaseVersion, Records, Roster};
+use crate::engine::healing::{Lease, LeaseVersion, PodView, Records};
 use crate::engine::membership::Site;
 use crate::engine::time::Timestamp;
 
@@ -55,7 +55,7 @@ impl View {
         let LeaseReading { lease, version, asked_at, .. } = self.lease?;
         let unready =
             self.pods.listed().filter(|(_, it)| it.life != Life::Running { is_ready: true });
-        let roster = Roster {
+        let pod_view = PodView {
             lease,
             version,
             restarting: self.pods.restarting().cloned().collect(),
@@ -67,7 +67,7 @@ impl View {
             addresses: self.addresses(),
             asked_at: asked_at.min(self.pods_at?),
             ttl: Duration::ZERO,
-            roster: Some(roster),
+            pod_view: Some(pod_view),
         })
     }
 

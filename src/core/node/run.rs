@@ -133,7 +133,7 @@ impl Run {
             let healing = HealingConfig {
                 heals,
                 delay,
-                holds,
+                has_cold_start_wait: holds,
                 expect,
                 keeps_id,
                 is_in_memory,
@@ -328,8 +328,8 @@ impl Run {
     }
 }
 
-/// The hold of an heir. An operator's new cluster holds each connection for its whole window.
-pub(super) fn hold_of(inheritance: &Inheritance, config: &NodeConfig) -> Duration {
+/// The cold-start wait of a successor. In a forced cluster, each connection waits a whole window.
+pub(super) fn cold_start_wait_of(inheritance: &Inheritance, config: &NodeConfig) -> Duration {
     if inheritance.replaces.is_some() { Duration::MAX } else { config.effective_cold_start_hold() }
 }
 

@@ -4,7 +4,7 @@
 //! ```text
 //!   open ──► Run ──► serves ──► ends ──┬─► the node stops
 //!             ▲                        │
-//!             └── as the heir, or as a new node
+//!             └── as the successor, or as a new node
 //! ```
 
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 
 use super::continuity::Continuity;
-use super::run::{Run, RunEnd, Serving, hold_of};
+use super::run::{Run, RunEnd, Serving, cold_start_wait_of};
 use super::{StartError, set_stop_reason};
 use crate::admin::{Admin, Recovery};
 use crate::checkpoint::Checkpoints;
@@ -25,7 +25,7 @@ use crate::consensus::timeline::{ClusterEvent, Timeline};
 use crate::engine::grant::LogIndex;
 use crate::engine::ledger::RegisteredUpstreams;
 use crate::events;
-use crate::peers::{Inheritance, Interregnum, Lineage, NextRole, PeerListener, Restart};
+use crate::peers::{AcrossRuns, BetweenClusters, Inheritance, NextRole, PeerListener, Restart};
 use crate::router::Router;
 use crate::stop_reason::StopReason;
 use crate::telemetry;
@@ -52,7 +52,7 @@ pub(super) struct Runs {
     recovery: Recovery,
     timeline: Timeline,
     run: Run,
-    lineage: Lineage,
+    across_runs: AcrossRuns,
     continuity: Continuity,
     /// Those that outlive a run. Dropping the set aborts them.
     tasks: JoinSet<()>,
@@ -79,17 +79,27 @@ impl Runs {
         };
         let (inheritance, timeline) =
             (Inheritance::default(), Timeline::starting(opened.node(), clock));
-        let lineage = inheritance.lineage.clone();
+        let across_runs = inheritance.across_runs.clone();
         let past = (inheritance, continuity.clone());
         let run =
             Run::start(&config, opened, listener.as_ref(), past, timeline.clone(), clock).await?;
         recovery.doctor().attach(run.examiner());
         recovery.attach(run.peers(), run.consensus());
-        Ok(Self { config, clock, listener, recovery, timeline, run, lineage, continuity, tasks })
+        Ok(Self {
+            config,
+            clock,
+            listener,
+            recovery,
+            timeline,
+            run,
+            across_runs,
+            continuity,
+            tasks,
+        })
     }
 
-    pub(super) fn interregnum(&self) -> Interregnum {
-        self.lineage.interregnum.clone()
+    pub(super) fn between_clusters(&self) -> BetweenClusters {
+        self.across_runs.between_clusters.clone()
     }
 
     /// Returns when a run serves, which may be a later one.
@@ -168,30 +178,30 @@ impl Runs {
     async fn restart(&mut self, restart: Restart) -> Result<(), StartError> {
         let Restart { role, mut inheritance } = restart;
         let (former, storage) = (Arc::clone(self.run.consensus()), &self.config.storage);
-        let mut kept = self.lineage.estate.lock().take();
+        let mut kept = self.across_runs.kept_ledger.lock().take();
         if role == NextRole::Follower {
-            let estate = match kept.take() {
+            let kept_ledger = match kept.take() {
                 Some(kept) => Ok(kept),
-                None => former.estate().await,
+                None => former.kept_ledger().await,
             };
-            match estate {
-                Ok(estate) => *self.lineage.estate.lock() = Some(estate),
+            match kept_ledger {
+                Ok(kept_ledger) => *self.across_runs.kept_ledger.lock() = Some(kept_ledger),
                 Err(error) => events::warn!(%error, "could not keep the log of the former cluster"),
             }
         }
         self.run.stop().await;
         self.continuity.on_run_ended();
-        let hold = hold_of(&inheritance, &self.config);
+        let hold = cold_start_wait_of(&inheritance, &self.config);
         let opened = match (role, kept) {
             (NextRole::NewNode | NextRole::Follower, _) => {
                 former.reopen_as_new_node(storage).await?
             }
-            (NextRole::Heir, None) => former.reopen_as_heir(storage, hold).await?,
-            (NextRole::Heir, Some(kept)) => {
-                kept.bequeath(former.reopen_as_new_node(storage).await?, hold).await?
+            (NextRole::Successor, None) => former.reopen_as_successor(storage, hold).await?,
+            (NextRole::Successor, Some(kept)) => {
+                kept.found_successor(former.reopen_as_new_node(storage).await?, hold).await?
             }
         };
-        inheritance.lineage = self.lineage.clone();
+        inheritance.across_runs = self.across_runs.clone();
         telemetry::CLUSTER_CHANGES.counter().increment(1);
         self.timeline.add(ClusterEvent::Healed);
         let (listener, timeline) = (self.listener.as_ref(), self.timeline.clone());

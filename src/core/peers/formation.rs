@@ -112,7 +112,7 @@ pub(crate) async fn join_or_found_cluster(
             Some((former, since)) if former == unbound => since,
             _ => now,
         };
-        let expect = peers.with_census(|census| census.founders_needed(expect));
+        let expect = peers.with_peer_view(|view| view.founders_needed(expect));
         if let Some(election) = election.as_mut().filter(|_| bound > 0) {
             election.candidacy = Candidacy::default();
         }
@@ -120,7 +120,7 @@ pub(crate) async fn join_or_found_cluster(
         let incompatible = peers.incompatible_peer();
         if bound == 0
             && incompatible.is_none()
-            && !peers.expects_heir()
+            && !peers.expects_successor()
             && unbound.len() >= expect.get()
             && now.saturating_since(since) >= STABLE_FOR
             && match &mut election {
@@ -161,7 +161,7 @@ impl Election {
     }
 
     async fn is_won(&mut self, peers: &Peers) -> bool {
-        let (now, read) = peers.with_census(|census| (census.now, self.candidacy.claim(census)));
+        let (now, read) = peers.with_peer_view(|view| (view.now, self.candidacy.claim(view)));
         let Some(read) = read.filter(|_| now >= self.claims_from) else { return false };
         self.claims_from = now + LOOKUP_INTERVAL_SEARCHING;
         let claimed = Box::pin(self.kubernetes.claim_founding(peers.node(), read)).await;

@@ -76,11 +76,11 @@ pub(crate) use self::formation::join_or_found_cluster;
 #[cfg(fuzzing)]
 pub use self::fuzz::decode_from_peer;
 use self::healing::HealingState;
+pub(crate) use self::healing::{
+    AcrossRuns, BetweenClusters, HealingConfig, Inheritance, NextRole, Restart, heal,
+};
 #[cfg(feature = "server")]
 pub use self::healing::{ForceError, Survivor};
-pub(crate) use self::healing::{
-    HealingConfig, Inheritance, Interregnum, Lineage, NextRole, Restart, heal,
-};
 use self::link::{Link, PeerObservation};
 use self::links::{LinkList, Links};
 pub use self::listener::BindError;

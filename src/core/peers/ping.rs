@@ -28,8 +28,8 @@ const PING_TIMEOUT: Duration = Duration::from_secs(1);
 /// report the same. Only its own pings measure the round trip and find new addresses.
 const MAX_SKIPPED: u32 = 7;
 
-/// The same for a leader that heals. Healing counts only answers to pings, and doubts an address
-/// whose last one is older than [`RECENT`](crate::engine::healing::RECENT).
+/// The same for a leader that heals. Healing counts only answers to pings, and suspects an address
+/// whose last one is older than [`MAX_ANSWER_AGE`](crate::engine::healing::MAX_ANSWER_AGE).
 const MAX_SKIPPED_WITH_HEALING: u32 = 1;
 
 /// Pings the address of `link`. Runs until it is dropped, or until the address turns out to be this

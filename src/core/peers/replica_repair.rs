@@ -11,7 +11,7 @@ use crate::clock;
 use crate::consensus::Consensus;
 use crate::consensus::submitter::Submitter;
 use crate::engine::grant::{Incarnation, NodeId};
-use crate::engine::healing::{MandateState, RECENT};
+use crate::engine::healing::{MAX_ANSWER_AGE, MandateState};
 use crate::engine::ledger::Command;
 use crate::engine::membership::{
     self, LEADER_CHECK_INTERVAL, LeaderStep, NodeObservation, PING_INTERVAL_REPLICA, Role,
@@ -113,7 +113,7 @@ fn has_mandate(peers: &Peers, node: NodeId) -> bool {
     let answer = peers.link_to(node).and_then(|link| link.contact().answer);
     answer.is_some_and(|answer| {
         answer.report.healing.mandate == MandateState::Held
-            && peers.clock().now() < answer.asked_at + RECENT
+            && peers.clock().now() < answer.asked_at + MAX_ANSWER_AGE
     })
 }
 

@@ -1,4 +1,4 @@
-//! A node's part in healing, in the answer to a ping.
+//! Converts a node's healing status to and from the message in the answer to a ping.
 
 use std::time::Duration;
 
@@ -45,9 +45,10 @@ fn parse_previous_run(message: v1::PreviousRun) -> Option<PreviousRun> {
     Some(PreviousRun { cluster, node: NodeId::new(message.node), log: LogPosition { term, index } })
 }
 
-/// Parses a node's part in healing. A node of release 0.1.0 states none.
+/// Parses a peer's healing status. A node of release 0.1.0 sends no such message.
 pub(crate) fn parse_healing(message: Option<v1::Healing>, status: &NodeStatus) -> HealingStatus {
-    // A node that does not heal grants without a mandate. Others take that for one.
+    // A node with healing off grants without a mandate. Peers treat such a node as holding a
+    // mandate while the node serves.
     let without_healing = if status.serves { MandateState::Held } else { MandateState::Awaited };
     let Some(message) = message else {
         let log = status.known.is_some().then(LogPosition::default);

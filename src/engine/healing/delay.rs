@@ -1,85 +1,91 @@
-//! How long a mandate outlasts doubt.
+//! The grace period (`heal_delay`) for which a mandate lasts after renewals have begun to fail.
 //!
-//! Most doubt has an ordinary cause: stale records, pods that are starting, or an outage of DNS. So
-//! a cluster goes on for the delay, and a new cluster that can't rule this out waits that much
-//! longer.
+//! An unreachable peer usually means stale records, a starting pod or a DNS outage. So a cluster
+//! keeps granting for the delay, and a new cluster waits that much longer, unless the old cluster
+//! is known to have stopped.
 //!
-//! Promises: a node uses no delay in the cases in which another cluster may skip that wait.
+//! Promises: a node does not use the delay in any case in which another cluster may skip that wait.
 
 use std::time::Duration;
 
-use super::{CONTACT_LASTS, Census, Duty, LEFT_LASTS, MandateState, RECENT, Report};
+use super::{
+    LEAVE_VALIDITY, MAX_ANSWER_AGE, MandateState, PING_VALIDITY, PeerView, RaftStatus, Report,
+};
 use crate::time::Timestamp;
 
-/// What a node must remember to know whether it may use the delay.
+/// The history that decides whether a node may use the delay.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Delay {
-    /// When its first lookup began.
+    /// When the node's first successful lookup began.
     first_asked_at: Option<Timestamp>,
-    /// Since when records that are newer than the node have not listed it.
+    /// Since when the node has been missing from records that are newer than the node.
     unlisted_since: Option<Timestamp>,
-    /// When the node last reported that it is leaving.
+    /// When the node last announced its shutdown.
     leaving_at: Option<Timestamp>,
-    /// Until when the mandates of other members have been seen to last.
-    lent_until: Option<Timestamp>,
+    /// The latest expiry that other members have reported for their mandates.
+    members_until: Option<Timestamp>,
 }
 
 impl Delay {
-    /// By how much a renewal is extended now. `agreed` is the result of [`agreed`].
-    pub(super) fn usable<A: Ord>(&mut self, census: &Census<'_, A>, agreed: Duration) -> Duration {
-        let (now, own) = (census.now, census.own);
+    /// Returns how much a renewal may be extended now: either the result of [`agreed`], or zero.
+    pub(super) fn usable<A: Ord>(&mut self, view: &PeerView<'_, A>, agreed: Duration) -> Duration {
+        let (now, own) = (view.now, view.own);
         if own.is_leaving {
             self.leaving_at = Some(now);
         }
-        // An heir takes the announcement for proof.
-        let has_left = self.leaving_at.is_some_and(|at| now < at + LEFT_LASTS + RECENT);
-        // An empty cluster waits only until unlisted nodes know that they are.
-        let is_unlisted = self.observe_listing(census);
+        // A successor treats an announced shutdown as proof that this node has stopped.
+        let has_left = self.leaving_at.is_some_and(|at| now < at + LEAVE_VALIDITY + MAX_ANSWER_AGE);
+        // An empty cluster waits only until unlisted nodes must have noticed that they are
+        // unlisted.
+        let is_unlisted = self.observe_listing(view);
         let is_rival = |other: Report| {
             let may_stay = !other.healing.is_on_probation || own.healing.is_on_probation;
-            census.is_foreign(&other) && other.serves && may_stay
+            view.is_foreign(&other) && other.serves && may_stay
         };
-        let is_void = has_left || is_unlisted || census.listed_reports().any(is_rival);
-        let delay = if is_void { Duration::ZERO } else { agreed };
-        let lent_until = self.lent_until.max(longest_of_members(census));
-        let lent_until = lent_until.map(|until| until.min(now + delay + CONTACT_LASTS));
-        self.lent_until = lent_until.filter(|until| !delay.is_zero() && now < *until);
+        let must_skip_delay = has_left || is_unlisted || view.listed_reports().any(is_rival);
+        let delay = if must_skip_delay { Duration::ZERO } else { agreed };
+        let members_until = self.members_until.max(longest_of_members(view));
+        let members_until = members_until.map(|until| until.min(now + delay + PING_VALIDITY));
+        self.members_until = members_until.filter(|until| !delay.is_zero() && now < *until);
         delay
     }
 
-    /// Returns whether the node knows that the records do not list it.
-    fn observe_listing<A: Ord>(&mut self, census: &Census<'_, A>) -> bool {
-        let Some(records) = census.records else { return false };
-        // The first answer may be older than the node, and a cache repeats it until it expires.
+    /// Returns whether the node is certain to be missing from the records.
+    fn observe_listing<A: Ord>(&mut self, view: &PeerView<'_, A>) -> bool {
+        let Some(records) = view.records else { return false };
+        // The first records may predate the node, and a cache repeats those records for one TTL.
         let first = *self.first_asked_at.get_or_insert(records.asked_at);
-        let is_missing = records.asked_at >= first + census.lag() + RECENT && !census.lists_own();
-        self.unlisted_since = is_missing.then(|| self.unlisted_since.unwrap_or(census.now));
-        // A node recognises its address only by the answer to a ping.
-        self.unlisted_since.is_some_and(|since| census.now >= since + RECENT)
+        let is_missing =
+            records.asked_at >= first + view.lag() + MAX_ANSWER_AGE && !view.lists_own();
+        self.unlisted_since = is_missing.then(|| self.unlisted_since.unwrap_or(view.now));
+        // A node recognises its own address only by a ping, so allow time for the answer.
+        self.unlisted_since.is_some_and(|since| view.now >= since + MAX_ANSWER_AGE)
     }
 
-    /// Until when the node may rely on the mandates of other members. One that becomes a replica
-    /// during doubt can't renew its own, and may be the only node that stays.
-    pub(super) const fn lent_until(&self) -> Option<Timestamp> {
-        self.lent_until
+    /// Until when the node may rely on the mandates of other members. A node that becomes a replica
+    /// while peers are suspected cannot renew a mandate alone, but may be the only node left to
+    /// lead.
+    pub(super) const fn members_until(&self) -> Option<Timestamp> {
+        self.members_until
     }
 }
 
-/// The delay that every node which may run would wait out as an heir. Former releases report none.
-pub(super) fn agreed<A: Ord>(census: &Census<'_, A>, duty: Duty) -> Duration {
-    let may_run = |address: &&A| !census.has_left(address) && !census.has_refused(address);
-    let answers = census.contacts.keys().filter(may_run).filter_map(|it| census.answer(it));
-    let own = if duty.may_delay { census.own.healing.delay } else { Duration::ZERO };
+/// The shortest delay of all nodes that may be running. Any such node could become the successor,
+/// and would wait only for its own delay. Older releases report no delay, which counts as zero.
+pub(super) fn agreed<A: Ord>(view: &PeerView<'_, A>, raft: RaftStatus) -> Duration {
+    let may_run = |address: &&A| !view.has_left(address) && !view.has_refused(address);
+    let answers = view.contacts.keys().filter(may_run).filter_map(|it| view.answer(it));
+    let own = if raft.may_delay { view.own.healing.delay } else { Duration::ZERO };
     answers.map(|answer| answer.report.healing.delay).fold(own, Duration::min)
 }
 
-/// Until when the mandates of the other members last.
-fn longest_of_members<A: Ord>(census: &Census<'_, A>) -> Option<Timestamp> {
-    let others = census.contacts.keys().filter(|address| !census.is_own(address));
-    let answering = others.filter(|address| census.report(address).is_some());
-    let ends = answering.filter_map(|address| census.answer(address)).filter_map(|answer| {
+/// The latest expiry among the mandates of the other members that answer.
+fn longest_of_members<A: Ord>(view: &PeerView<'_, A>) -> Option<Timestamp> {
+    let others = view.contacts.keys().filter(|address| !view.is_own(address));
+    let answering = others.filter(|address| view.report(address).is_some());
+    let ends = answering.filter_map(|address| view.answer(address)).filter_map(|answer| {
         let healing = answer.report.healing;
-        let holds = census.is_member(&answer.report) && healing.mandate == MandateState::Held;
+        let holds = view.is_member(&answer.report) && healing.mandate == MandateState::Held;
         holds.then(|| answer.asked_at + healing.mandate_left)
     });
     ends.max()

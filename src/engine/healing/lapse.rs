@@ -1,41 +1,48 @@
-//! Whether another cluster may have granted since a mandate ended.
+//! Decides whether a cluster may resume after its mandate has expired.
+//!
+//! Resuming skips the cold-start wait, and so is safe only if no other cluster can have granted in
+//! the meantime. Another cluster would have needed a majority of the listed nodes.
 
 use std::collections::BTreeSet;
 
-use super::Census;
+use super::PeerView;
 
-/// What a node has seen since its mandate ended. `A` is an address.
+/// What a node has observed since the mandate expired. `A` is the type of an address.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(super) struct Lapse<A> {
     /// The addresses at which a node has belonged to any cluster.
     bound: BTreeSet<A>,
-    /// The listed addresses that were in doubt, and have not answered since.
+    /// The listed addresses that were suspected, and have not answered since.
     silent: BTreeSet<A>,
-    /// So many addresses were never a majority of the records. 0 if the node has missed some.
-    too_few: usize,
+    /// The largest number of addresses that was never a majority of the records. Zero if the node
+    /// has at some time lacked fresh records, or was not listed.
+    max_missing: usize,
 }
 
 impl<A: Ord + Clone> Lapse<A> {
     pub(super) const fn new() -> Self {
-        Self { bound: BTreeSet::new(), silent: BTreeSet::new(), too_few: usize::MAX }
+        Self { bound: BTreeSet::new(), silent: BTreeSet::new(), max_missing: usize::MAX }
     }
 
-    pub(super) fn observe(&mut self, census: &Census<'_, A>) {
+    pub(super) fn observe(&mut self, view: &PeerView<'_, A>) {
         let was_bound = |address: &&A| {
-            census.answer(address).is_some_and(|answer| answer.report.cluster.is_some())
+            view.answer(address).is_some_and(|answer| answer.report.cluster.is_some())
         };
-        self.bound.extend(census.contacts.keys().filter(was_bound).cloned());
-        self.bound.retain(|address| !census.has_left(address));
-        self.silent.extend(census.in_doubt().cloned());
-        self.silent.retain(|address| census.report(address).is_none());
-        let sees_records = census.has_fresh_records() && census.lists_own();
-        self.too_few = self.too_few.min(if sees_records { census.listed().count() / 2 } else { 0 });
+        self.bound.extend(view.contacts.keys().filter(was_bound).cloned());
+        self.bound.retain(|address| !view.has_left(address));
+        self.silent.extend(view.suspected().cloned());
+        self.silent.retain(|address| view.report(address).is_none());
+        let sees_records = view.has_fresh_records() && view.lists_own();
+        self.max_missing =
+            self.max_missing.min(if sees_records { view.listed().count() / 2 } else { 0 });
     }
 
-    /// Whether the nodes that do not answer as members now were too few for another cluster.
-    pub(super) fn is_harmless(&self, census: &Census<'_, A>) -> bool {
+    /// Whether the nodes that have not returned as members are too few to have formed another
+    /// cluster.
+    pub(super) fn is_harmless(&self, view: &PeerView<'_, A>) -> bool {
         let is_back =
-            |address: &A| census.report(address).is_some_and(|report| census.is_member(&report));
-        self.bound.union(&self.silent).filter(|address| !is_back(address)).count() <= self.too_few
+            |address: &A| view.report(address).is_some_and(|report| view.is_member(&report));
+        self.bound.union(&self.silent).filter(|address| !is_back(address)).count()
+            <= self.max_missing
     }
 }

@@ -1,96 +1,102 @@
-//! What a node knows about the cluster that it has left.
+//! The evidence that a node's previous cluster has stopped granting.
+//!
+//! The evidence decides how long a successor waits for a mandate. With *proof*, which means that
+//! every old node is accounted for, the successor does not wait out the delay.
 
 use std::collections::BTreeSet;
 
-use super::{Census, PreviousRun, Report};
+use super::{PeerView, PreviousRun, Report};
 use crate::grant::{ClusterId, NodeId};
 
-/// What a node knew about its former cluster when it left it.
+/// What a node knows about its previous cluster. `A` is the type of an address.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub enum Predecessor<A> {
-    /// It has had none, or has followed a successor. An heir must then assume the worst.
+    /// The node had no previous cluster, or has followed a successor. If the node comes to lead a
+    /// successor, the wait is as long as with `MayRun`.
     #[default]
     Unknown,
-    /// Some of its nodes may be running unseen.
+    /// Some old nodes may be running behind a partition.
     MayRun,
-    /// Like `MayRun`, until all of its nodes have joined the successor.
+    /// Like `MayRun`, but becomes `AccountedFor` when all old nodes have joined the successor.
     ///
-    /// The cluster can only have replaced its voters by an entry that one of them has stored. So it
-    /// has ended when each voter has left with a log that is no longer than the successor's.
-    Scattered {
-        /// What the successor's founder was in the cluster.
+    /// The old cluster can only have changed its membership by an entry that an old voter has
+    /// stored. So the old cluster has ended when each voter has left with a log that is no longer
+    /// than the successor's.
+    AwaitingJoins {
+        /// The identity and log that the successor's founder had in the old cluster.
         founder: PreviousRun,
         /// The voters that have not joined yet.
         voters: BTreeSet<NodeId>,
         /// The addresses of all nodes that have not joined yet.
-        rest: BTreeSet<A>,
+        remaining: BTreeSet<A>,
     },
-    /// Each of its nodes has ended, or has left it.
+    /// Every old node has ended, or has left the old cluster.
     AccountedFor,
-    /// The same, apart from the nodes at these addresses. They may go on until they have left it.
-    Remains(BTreeSet<A>),
-    /// Like `Remains`, and Kubernetes has shown what became of each pod. No node has merely
-    /// announced its end, so no mandate outlasts those that remain.
-    Witnessed {
-        /// The former cluster.
+    /// Like `AccountedFor`, except for the nodes at these addresses, which may still be running in
+    /// the old cluster.
+    MayRunAt(BTreeSet<A>),
+    /// Like `MayRunAt`, and Kubernetes has shown what became of each pod. No node counts as ended
+    /// merely because of an announced shutdown, so only the `remaining` nodes can hold a mandate.
+    PodsTracked {
+        /// The previous cluster.
         cluster: ClusterId,
-        /// Where its nodes may go on, or have just ended.
-        rest: BTreeSet<A>,
-        /// Where nodes of any cluster have answered. No pod is merely starting there.
+        /// The addresses at which old nodes may still run, or have only just ended.
+        remaining: BTreeSet<A>,
+        /// The addresses at which members of any cluster have answered. A pod there may have a log,
+        /// and so never counts as starting.
         bound: BTreeSet<A>,
     },
-    /// An operator has declared its missing nodes dead. They were at these addresses.
+    /// An operator has forced a new cluster, and so declared the nodes at these addresses dead.
     DeclaredDead(BTreeSet<A>),
 }
 
 impl<A: Ord + Clone> Predecessor<A> {
-    /// Strikes off the nodes that have ended or left since.
-    pub(super) fn observe(&mut self, census: &Census<'_, A>) {
-        let lives = |other: Report| census.is_foreign(&other) && other.serves;
+    /// Removes the old nodes that have ended or left, and discards evidence that has proved wrong.
+    pub(super) fn observe(&mut self, view: &PeerView<'_, A>) {
+        let is_rival = |other: Report| view.is_foreign(&other) && other.serves;
         match self {
-            Self::DeclaredDead(dead) => dead.retain(|address| census.report(address).is_none()),
-            // Its connections were refused by a firewall.
-            Self::Remains(_) | Self::Witnessed { .. } | Self::AccountedFor
-                if census.others().any(lives) =>
+            Self::DeclaredDead(dead) => dead.retain(|address| view.report(address).is_none()),
+            // Another cluster still serves, so the refused connections came from a firewall.
+            Self::MayRunAt(_) | Self::PodsTracked { .. } | Self::AccountedFor
+                if view.others().any(is_rival) =>
             {
                 *self = Self::MayRun;
             }
             // A node that wakes from a pause may still report that the previous cluster serves.
-            Self::Scattered { founder, .. }
-                if census
+            Self::AwaitingJoins { founder, .. }
+                if view
                     .others()
-                    .any(|other| lives(other) && other.cluster != Some(founder.cluster)) =>
+                    .any(|other| is_rival(other) && other.cluster != Some(founder.cluster)) =>
             {
                 *self = Self::MayRun;
             }
-            Self::Scattered { founder, voters, rest } => {
-                let joined = census.others().filter(|other| census.is_member(other));
+            Self::AwaitingJoins { founder, voters, remaining } => {
+                let joined = view.others().filter(|other| view.is_member(other));
                 for previous in joined.filter_map(|member| member.healing.previous) {
                     if previous.cluster == founder.cluster && previous.log <= founder.log {
                         voters.remove(&previous.node);
                     }
                 }
-                rest.retain(|address| census.last_member(address).is_none());
-                if voters.is_empty() && rest.is_empty() {
+                remaining.retain(|address| view.last_member(address).is_none());
+                if voters.is_empty() && remaining.is_empty() {
                     *self = Self::AccountedFor;
                 }
             }
-            Self::Remains(rest) => {
-                rest.retain(|address| census.is_in_doubt(address));
-                if rest.is_empty() {
+            Self::MayRunAt(remaining) => {
+                remaining.retain(|address| view.is_suspected(address));
+                if remaining.is_empty() {
                     *self = Self::AccountedFor;
                 }
             }
-            Self::Witnessed { rest, bound, .. } => {
-                if !rest.is_empty() {
-                    // The nodes that remain may take new ones in.
-                    rest.extend(census.in_doubt().chain(census.just_ended()).cloned());
+            Self::PodsTracked { remaining, bound, .. } => {
+                if !remaining.is_empty() {
+                    // The remaining old nodes may admit new members.
+                    remaining.extend(view.suspected().chain(view.just_ended()).cloned());
                 }
-                let is_new = |address: &A| census.is_starting(address) && !bound.contains(address);
-                let is_gone =
-                    |address: &A| census.has_refused(address) && !census.is_listed(address);
-                let may_run = |it: &A| census.is_in_doubt(it) && !is_new(it) && !is_gone(it);
-                rest.retain(|it| may_run(it) || census.just_ended().any(|ended| ended == it));
+                let is_new = |address: &A| view.is_starting(address) && !bound.contains(address);
+                let is_gone = |address: &A| view.has_refused(address) && !view.is_listed(address);
+                let may_run = |it: &A| view.is_suspected(it) && !is_new(it) && !is_gone(it);
+                remaining.retain(|it| may_run(it) || view.just_ended().any(|ended| ended == it));
             }
             Self::Unknown | Self::MayRun | Self::AccountedFor => {}
         }
@@ -98,7 +104,7 @@ impl<A: Ord + Clone> Predecessor<A> {
 }
 
 impl<A: Ord> Predecessor<A> {
-    /// Whether an operator has chosen this node's cluster in its place.
+    /// Whether an operator has forced this node's cluster to replace the previous cluster.
     pub(super) const fn is_declared_dead(&self) -> bool {
         matches!(self, Self::DeclaredDead(_))
     }
@@ -107,25 +113,29 @@ impl<A: Ord> Predecessor<A> {
         matches!(self, Self::DeclaredDead(dead) if dead.contains(address))
     }
 
-    /// Whether each of its nodes has ended, has left it, or has announced its end.
+    /// Whether every old node has ended, has left the old cluster, or has announced a shutdown.
     pub(super) fn is_accounted_for(&self) -> bool {
         matches!(self, Self::AccountedFor)
-            || matches!(self, Self::Witnessed { rest, .. } if rest.is_empty())
+            || matches!(self, Self::PodsTracked { remaining, .. } if remaining.is_empty())
     }
 
-    /// Whether the node knows of a former cluster that may still grant.
+    /// Whether the node knows of a previous cluster that may still grant.
     pub(super) fn may_grant(&self) -> bool {
         matches!(
             self,
-            Self::MayRun | Self::Scattered { .. } | Self::Remains(_) | Self::Witnessed { .. }
+            Self::MayRun
+                | Self::AwaitingJoins { .. }
+                | Self::MayRunAt(_)
+                | Self::PodsTracked { .. }
         ) && !self.is_accounted_for()
     }
 
-    /// Whether no node of it runs, and no cluster has come after it.
-    pub(super) fn is_over(&self, census: &Census<'_, A>) -> bool {
-        let Self::Witnessed { cluster, rest, bound } = self else { return false };
-        let is_last = census.lease().is_some_and(|lease| lease.cluster() == Some(*cluster));
-        let is_new = |address: &A| census.is_starting(address) && !bound.contains(address);
-        rest.is_empty() && is_last && census.has_fresh_records() && census.in_doubt().all(is_new)
+    /// Whether Kubernetes shows that no old node runs, and that no other cluster has taken the
+    /// Lease since. The successor then needs no wait.
+    pub(super) fn has_provably_ended(&self, view: &PeerView<'_, A>) -> bool {
+        let Self::PodsTracked { cluster, remaining, bound } = self else { return false };
+        let is_last = view.lease().is_some_and(|lease| lease.cluster() == Some(*cluster));
+        let is_new = |address: &A| view.is_starting(address) && !bound.contains(address);
+        remaining.is_empty() && is_last && view.has_fresh_records() && view.suspected().all(is_new)
     }
 }

@@ -1,51 +1,55 @@
-//! Until when a census rules out that another cluster acquires a mandate, without the delay.
+//! Computes the expiry of a renewed mandate, before the delay is added.
+//!
+//! Expiries count from the time at which pings and lookups were sent, so a slow answer or a process
+//! pause cannot extend a mandate.
 
-use super::{CONTACT_LASTS, Census, MARGIN, Predecessor, RECORDS_LAST, tenure};
+use super::{MARGIN, PING_VALIDITY, PeerView, Predecessor, RECORDS_VALIDITY, lease_tracker};
 use crate::time::Timestamp;
 
-/// The two rules by which a node renews its mandate.
+/// The two rules for renewing a mandate. Each returns an expiry, which may be in the past.
 pub(super) struct Renewal<'a, A> {
-    pub census: &'a Census<'a, A>,
+    pub view: &'a PeerView<'a, A>,
     pub predecessor: &'a Predecessor<A>,
 }
 
 impl<A: Ord> Renewal<'_, A> {
-    /// Another cluster needs more than half of the listed nodes, so half of them rule it out.
+    /// The quorum rule: another cluster needs more than half of the listed nodes, which is
+    /// impossible while half of the listed addresses are cleared.
     pub(super) fn by_majority(&self) -> Option<Timestamp> {
-        let (census, records) = (self.census, self.census.records?);
+        let (view, records) = (self.view, self.view.records?);
         let mut cleared: Vec<Timestamp> =
-            census.listed().filter_map(|address| self.cleared_at(address)).collect();
+            view.listed().filter_map(|address| self.cleared_at(address)).collect();
         cleared.sort_unstable_by(|earlier, later| later.cmp(earlier));
-        // If the assumptions were broken and two clusters grant, a tie must not keep both.
-        // The Lease decides a tie with a cluster on probation.
-        let has_rival = census.listed_reports().any(|report| {
-            let has_lost = report.healing.is_on_probation && tenure::is_named(census);
-            census.is_foreign(&report) && report.serves && !has_lost
+        // If broken assumptions have caused a split brain, a tie must not renew both mandates. In a
+        // tie with a cluster on probation, the holder of the Lease wins.
+        let has_rival = view.listed_reports().any(|report| {
+            let has_lost = report.healing.is_on_probation && lease_tracker::holds_lease(view);
+            view.is_foreign(&report) && report.serves && !has_lost
         });
         let listed = records.addresses.len();
         let needed = if has_rival { listed / 2 + 1 } else { listed.div_ceil(2) };
         let oldest = *cleared.get(needed.checked_sub(1)?)?;
-        Some((oldest + CONTACT_LASTS).min(records.asked_at + RECORDS_LAST))
+        Some((oldest + PING_VALIDITY).min(records.asked_at + RECORDS_VALIDITY))
     }
 
-    /// Without current records, any number of new nodes may exist, and one missing node is enough
-    /// to be their heir. So no node may be missing.
+    /// The rule for a DNS outage: every known address must be cleared. Without fresh records, any
+    /// number of new nodes may exist, and a single missing node could lead them as a successor.
     pub(super) fn by_all(&self) -> Option<Timestamp> {
-        let census = self.census;
-        let listed_at = census.records.map(|records| records.asked_at);
-        // The records may have been too old to list it. It may answer as the heir by now.
+        let view = self.view;
+        let listed_at = view.records.map(|records| records.asked_at);
+        // An unlisted node may be newer than the records, and could have become a successor too.
         let may_be_new = |address: &&A| {
-            let answer = census.answer(address);
-            answer.is_some_and(|answer| Some(answer.asked_at + census.lag() + MARGIN) > listed_at)
+            let answer = view.answer(address);
+            answer.is_some_and(|answer| Some(answer.asked_at + view.lag() + MARGIN) > listed_at)
         };
-        let mut all = census.listed().chain(census.contacts.keys().filter(may_be_new));
+        let mut all = view.listed().chain(view.contacts.keys().filter(may_be_new));
         let oldest =
-            all.try_fold(census.now, |oldest, address| Some(oldest.min(self.cleared_at(address)?)));
-        Some(oldest? + CONTACT_LASTS)
+            all.try_fold(view.now, |oldest, address| Some(oldest.min(self.cleared_at(address)?)));
+        Some(oldest? + PING_VALIDITY)
     }
 
     fn cleared_at(&self, address: &A) -> Option<Timestamp> {
         let is_dead = self.predecessor.declares_dead(address);
-        if is_dead { Some(self.census.now) } else { self.census.cleared_at(address) }
+        if is_dead { Some(self.view.now) } else { self.view.cleared_at(address) }
     }
 }

@@ -1,4 +1,4 @@
-//! How a run of a node begins and ends, and why it waits.
+//! The inputs and decisions of succession: how a node's run began, and whether the run must end.
 
 use super::{Predecessor, PreviousRun};
 use crate::grant::NodeId;
@@ -6,20 +6,20 @@ use crate::grant::NodeId;
 /// How a node came to its cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Origin {
-    /// It had no cluster when it started.
+    /// The node started without a cluster.
     New,
-    /// It found its cluster in its storage.
+    /// The node found a cluster in its storage.
     Restarted,
-    /// It has left a cluster for its successor, and keeps the log.
+    /// The node has left a cluster to join a successor, and keeps the old log as a fallback.
     Following {
-        /// Whether all nodes of the former cluster were accounted for.
+        /// Whether the node could account for all members of the previous cluster.
         knows_all: bool,
-        /// What the node was in that cluster.
+        /// The node's identity and log in the previous cluster.
         previous: Option<PreviousRun>,
     },
-    /// It has founded the cluster as an heir.
-    Heir {
-        /// Whether all nodes of the former cluster were accounted for.
+    /// The node has founded the cluster with the previous cluster's ledger.
+    Successor {
+        /// Whether the node could account for all members of the previous cluster.
         knows_all: bool,
     },
 }
@@ -27,18 +27,18 @@ pub enum Origin {
 /// What a node does next.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Step<A> {
-    /// Its cluster works, or may be electing a leader.
+    /// Do nothing, because the cluster works or may be electing a leader.
     Stay,
-    /// Its cluster does not work, and cannot be replaced yet.
+    /// Wait, because the cluster does not work but cannot be replaced yet.
     Wait(Obstacle),
     /// Drop the log and the id, and start as a new node.
     StartAsNewNode,
-    /// The same, because no node has a ledger.
+    /// Start as a new node in order to found an empty cluster, because no node has a ledger.
     StartEmpty(Predecessor<A>),
-    /// Start as a new node, but keep the log, or the one that is kept already. The successor may
-    /// fail before it has copied its own.
+    /// Join a successor as a new node, but keep the old log, because the successor may fail before
+    /// replicating its log. A log that is already kept from an earlier run takes precedence.
     Follow,
-    /// Found a new cluster with this node's ledger, which is the kept one if there is one.
+    /// Found a successor with the ledger kept by `Follow`, or otherwise with the current ledger.
     Inherit(Predecessor<A>),
 }
 
@@ -51,18 +51,19 @@ pub enum Obstacle {
     NoRecords,
     /// The records do not list this node.
     NotListed,
-    /// A node that does not take part in healing may still run. It would go on granting.
-    Unguarded(NodeId),
-    /// Too few of the listed nodes have given their cluster up, or have none.
+    /// A node that does not take part in healing may still run. Such a node grants without a
+    /// mandate, so a successor would risk split brain.
+    PeerWithoutHealing(NodeId),
+    /// Too few of the listed nodes are ready to join a new cluster.
     TooFew {
-        /// How many have.
+        /// How many listed nodes have abandoned their cluster, or have no cluster.
         ready: usize,
-        /// How many are needed.
+        /// How many nodes must be ready.
         needed: usize,
-        /// How many are listed.
+        /// How many addresses the records list.
         listed: usize,
     },
-    /// A majority of the voters answers, so the cluster can still elect a leader.
+    /// A quorum of the voters answers, so the cluster can still elect a leader.
     Electing,
     /// Missing nodes may be restarting.
     Restarting,

@@ -23,7 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::{NonZeroU64, NonZeroUsize};
 
 use super::MandateState::{Awaited, Held, Lapsed};
-use super::Predecessor::{AccountedFor, DeclaredDead, MayRun, Remains, Unknown};
+use super::Predecessor::{AccountedFor, DeclaredDead, MayRun, MayRunAt, Unknown};
 use super::*;
 use crate::grant::{ClusterId, Incarnation, NodeId};
 use crate::time::Timestamp;
@@ -31,19 +31,19 @@ use crate::time::Timestamp;
 type History<'a> = &'a [(u64, &'a str)];
 
 const OWN: ClusterId = ClusterId(1);
-const FOLLOWER: Duty = Duty {
+const FOLLOWER: RaftStatus = RaftStatus {
     is_replica: true,
     leads: false,
     is_only_voter: false,
     is_new: false,
-    is_heir: false,
-    is_untried: false,
+    is_successor: false,
+    needs_probation: false,
     may_delay: true,
     needs_lease: false,
 };
-const LEADER: Duty = Duty { leads: true, ..FOLLOWER };
-const FOUNDER: Duty = Duty { is_new: true, ..LEADER };
-const HEIR: Duty = Duty { is_heir: true, is_only_voter: true, ..FOUNDER };
+const LEADER: RaftStatus = RaftStatus { leads: true, ..FOLLOWER };
+const FOUNDER: RaftStatus = RaftStatus { is_new: true, ..LEADER };
+const SUCCESSOR: RaftStatus = RaftStatus { is_successor: true, is_only_voter: true, ..FOUNDER };
 
 fn report(address: usize, letter: char, delay: Duration) -> Report {
     let log = match letter {
@@ -82,11 +82,11 @@ fn report(address: usize, letter: char, delay: Duration) -> Report {
     }
 }
 
-/// Calls `decide` twice a second. Returns each change of its result, with the second.
+/// Calls `decide` twice a second. Returns each change of the result, with the time in seconds.
 fn changes<T: PartialEq>(
     ttl: u64,
     history: History<'_>,
-    decide: impl FnMut(Census<'_, usize>) -> T,
+    decide: impl FnMut(PeerView<'_, usize>) -> T,
 ) -> Vec<(u64, T)> {
     changes_with(Duration::ZERO, ttl, history, decide)
 }
@@ -95,7 +95,7 @@ fn changes_with<T: PartialEq>(
     delay: Duration,
     ttl: u64,
     history: History<'_>,
-    mut decide: impl FnMut(Census<'_, usize>) -> T,
+    mut decide: impl FnMut(PeerView<'_, usize>) -> T,
 ) -> Vec<(u64, T)> {
     let mut contacts: BTreeMap<usize, Contact> = BTreeMap::new();
     let (mut records, mut changes) = (None, Vec::<(u64, T)>::new());
@@ -106,8 +106,12 @@ fn changes_with<T: PartialEq>(
         if !phase.starts_with('!') {
             let addresses = letters.clone().filter(|(_, it)| it.is_lowercase()).map(|it| it.0);
             let ttl = Duration::from_secs(ttl);
-            records =
-                Some(Records { addresses: addresses.collect(), asked_at: now, ttl, roster: None });
+            records = Some(Records {
+                addresses: addresses.collect(),
+                asked_at: now,
+                ttl,
+                pod_view: None,
+            });
         }
         for (address, letter) in letters.filter(|(_, letter)| *letter != '.') {
             let contact = contacts.entry(address).or_default();
@@ -121,7 +125,7 @@ fn changes_with<T: PartialEq>(
             }
         }
         let own = report(0, 'o', delay);
-        let result = decide(Census { now, own, records: records.as_ref(), contacts: &contacts });
+        let result = decide(PeerView { now, own, records: records.as_ref(), contacts: &contacts });
         if changes.last().is_none_or(|(_, last)| *last != result) {
             changes.push((step / 2, result));
         }
@@ -130,31 +134,31 @@ fn changes_with<T: PartialEq>(
 }
 
 fn mandates(
-    duty: Duty,
+    raft: RaftStatus,
     predecessor: Predecessor<usize>,
     ttl: u64,
     history: History<'_>,
 ) -> Vec<(u64, MandateState)> {
     let mut mandate = Mandate::new(predecessor);
-    changes(ttl, history, |census| {
-        mandate.update(&census, duty);
+    changes(ttl, history, |view| {
+        mandate.update(&view, raft);
         mandate.state()
     })
 }
 
-/// The last step of a node that has started without a cluster, and since when it takes it.
+/// The second in which a node that started without a cluster reaches a final step, and that step.
 fn last_step(history: History<'_>) -> (u64, Step<usize>) {
     let mut succession = succession(Origin::New);
-    changes(0, history, |census| next(&mut succession, census)).pop().unwrap()
+    changes(0, history, |view| next(&mut succession, view)).pop().unwrap()
 }
 
 fn succession(origin: Origin) -> Succession {
     Succession::new(Timestamp::ZERO, origin, NonZeroUsize::new(3).unwrap())
 }
 
-fn next(succession: &mut Succession, mut census: Census<'_, usize>) -> Step<usize> {
-    census.own.healing = succession.status(census.own.healing);
-    succession.next(&census)
+fn next(succession: &mut Succession, mut view: PeerView<'_, usize>) -> Step<usize> {
+    view.own.healing = succession.status(view.own.healing);
+    succession.next(&view)
 }
 
 fn addresses<const N: usize>(addresses: [usize; N]) -> BTreeSet<usize> {
@@ -176,7 +180,7 @@ fn a_mandate_lasts_while_no_other_cluster_can_have_a_majority() {
         ("DNS fails, and a node leaves", &[(10, "omm"), (1, "!ome"), (90, "!oms")], None),
         ("DNS fails, and a node is silent", &[(10, "omm"), (30, "!oms")], Some(17)),
         ("a later node is silent", &[(1, "omm"), (19, "!ommM"), (9, "!ommS")], Some(23)),
-        ("a later node is the heir", &[(1, "omm"), (19, "!ommM"), (9, "!ommG")], Some(23)),
+        ("a later node is the successor", &[(1, "omm"), (19, "!ommM"), (9, "!ommG")], Some(23)),
         ("stale records lack a node", &[(9, "ommM"), (1, "ommS"), (30, "!ommS")], Some(17)),
         ("most have left", &[(10, "omm"), (1, "oee"), (10, "oss"), (30, "oSS")], None),
         // New pods there could have a mandate after 10 + 2 * 5 + 11 s.
@@ -191,8 +195,8 @@ fn a_mandate_lasts_while_no_other_cluster_can_have_a_majority() {
 
 #[test]
 fn a_new_mandate_begins_when_any_other_has_ended() {
-    let only_voter = Duty { is_only_voter: true, ..LEADER };
-    let cases: &[(Duty, Predecessor<usize>, History<'_>, Option<u64>)] = &[
+    let only_voter = RaftStatus { is_only_voter: true, ..LEADER };
+    let cases: &[(RaftStatus, Predecessor<usize>, History<'_>, Option<u64>)] = &[
         (FOUNDER, MayRun, &[(40, "omu")], Some(0)),
         (FOUNDER, MayRun, &[(40, "oms")], Some(21)),
         (FOUNDER, MayRun, &[(40, "omss")], None),
@@ -203,28 +207,28 @@ fn a_new_mandate_begins_when_any_other_has_ended() {
         (FOUNDER, MayRun, &[(10, "oms"), (40, "!oms")], None),
         (LEADER, MayRun, &[(40, "!omm")], None),
         (only_voter, MayRun, &[(1, "!o")], Some(0)),
-        (HEIR, MayRun, &[(40, "omm")], Some(16)),
-        (HEIR, MayRun, &[(40, "ommss")], Some(21)),
-        (HEIR, AccountedFor, &[(40, "omr")], Some(7)),
-        (HEIR, Remains(addresses([2])), &[(2, "omt"), (40, "omm")], Some(9)),
+        (SUCCESSOR, MayRun, &[(40, "omm")], Some(16)),
+        (SUCCESSOR, MayRun, &[(40, "ommss")], Some(21)),
+        (SUCCESSOR, AccountedFor, &[(40, "omr")], Some(7)),
+        (SUCCESSOR, MayRunAt(addresses([2])), &[(2, "omt"), (40, "omm")], Some(9)),
         // The node that has remained may go on, and learn late that it is not listed.
-        (HEIR, Remains(addresses([2])), &[(2, "omt"), (40, "omS")], Some(18)),
-        (HEIR, DeclaredDead(addresses([1, 2])), &[(40, "oss")], Some(0)),
-        // A new cluster yields to a longer ledger, unless an operator has chosen it.
+        (SUCCESSOR, MayRunAt(addresses([2])), &[(2, "omt"), (40, "omS")], Some(18)),
+        (SUCCESSOR, DeclaredDead(addresses([1, 2])), &[(40, "oss")], Some(0)),
+        // A new cluster yields to a longer ledger, unless an operator has forced the cluster.
         (FOUNDER, MayRun, &[(40, "omk")], Some(21)),
         (FOUNDER, MayRun, &[(40, "omg")], None),
-        (HEIR, DeclaredDead(addresses([])), &[(40, "omg")], Some(21)),
-        // A restarted cluster would lack the charges of the other, and has no hold.
+        (SUCCESSOR, DeclaredDead(addresses([])), &[(40, "omg")], Some(21)),
+        // A restarted cluster would lack the other cluster's charges, and makes no cold-start wait.
         (LEADER, MayRun, &[(40, "omv")], None),
         (LEADER, MayRun, &[(40, "omx")], None),
         (FOLLOWER, MayRun, &[(5, "omm"), (5, "ohm")], Some(5)),
         (FOLLOWER, MayRun, &[(40, "ohsss")], None),
-        (Duty::default(), MayRun, &[(40, "ohh")], None),
+        (RaftStatus::default(), MayRun, &[(40, "ohh")], None),
     ];
-    for (duty, predecessor, history, held_at) in cases {
-        let states = mandates(*duty, predecessor.clone(), 5, history);
+    for (raft, predecessor, history, held_at) in cases {
+        let states = mandates(*raft, predecessor.clone(), 5, history);
         let first = states.iter().find(|(_, state)| *state == Held).map(|(second, _)| *second);
-        assert_eq!(first, *held_at, "{duty:?}, {predecessor:?}, {history:?}");
+        assert_eq!(first, *held_at, "{raft:?}, {predecessor:?}, {history:?}");
     }
 }
 
@@ -249,7 +253,7 @@ fn a_lapse_ends_only_if_no_other_cluster_can_have_granted() {
 #[test]
 fn a_mandate_that_expires_during_a_pause_is_not_reported() {
     let mut mandate = Mandate::new(MayRun);
-    changes(0, &[(1, "omm")], |census| mandate.update(&census, LEADER));
+    changes(0, &[(1, "omm")], |view| mandate.update(&view, LEADER));
     let until = mandate.until().unwrap();
     assert_eq!(mandate.state_at(until.saturating_sub(Duration::from_nanos(1))), Held);
     assert_eq!(mandate.state_at(until), Lapsed);
@@ -258,22 +262,22 @@ fn a_mandate_that_expires_during_a_pause_is_not_reported() {
 #[test]
 fn a_node_gives_its_cluster_up_only_for_a_better_one() {
     let too_few = |ready, needed, listed| Step::Wait(Obstacle::TooFew { ready, needed, listed });
-    let unguarded = Step::Wait(Obstacle::Unguarded(NodeId::new(1)));
+    let unguarded = Step::Wait(Obstacle::PeerWithoutHealing(NodeId::new(1)));
     let cases: &[(History<'_>, (u64, Step<usize>))] = &[
         (&[(30, "ohm")], (0, Step::Stay)),
         (&[(5, "ohm"), (30, "oSSuu")], (9, Step::Inherit(MayRun))),
         (&[(5, "ohm"), (30, "ossuu")], (10, Step::Inherit(MayRun))),
-        (&[(5, "ohm"), (30, "oRRuu")], (8, Step::Inherit(Remains(addresses([]))))),
-        (&[(5, "ohmm"), (30, "oRRlu")], (8, Step::Inherit(Remains(addresses([3]))))),
-        // They may be restarting.
-        (&[(5, "ohm"), (30, "orruu")], (13, Step::Inherit(Remains(addresses([]))))),
-        // Before they ended, they may have handed over to nodes that this one does not know.
+        (&[(5, "ohm"), (30, "oRRuu")], (8, Step::Inherit(MayRunAt(addresses([]))))),
+        (&[(5, "ohmm"), (30, "oRRlu")], (8, Step::Inherit(MayRunAt(addresses([3]))))),
+        // The missing voters may be restarting.
+        (&[(5, "ohm"), (30, "orruu")], (13, Step::Inherit(MayRunAt(addresses([]))))),
+        // While silent, the voters may have handed over to nodes that this node does not know.
         (&[(5, "ohm"), (5, "oss"), (30, "oRRuu")], (11, Step::Inherit(MayRun))),
         (&[(5, "ohm"), (30, "oSSbu")], (8, Step::Wait(Obstacle::InProgress))),
         (&[(5, "ohm"), (30, "oSStu")], (9, Step::Inherit(MayRun))),
         // Only an empty cluster needs `expect` nodes.
         (&[(5, "ohm"), (30, "oSS")], (10, Step::Inherit(MayRun))),
-        (&[(5, "oh"), (30, "ou")], (9, Step::Inherit(Remains(addresses([]))))),
+        (&[(5, "oh"), (30, "ou")], (9, Step::Inherit(MayRunAt(addresses([]))))),
         (&[(5, "ohmmm"), (30, "ossssuu")], (9, too_few(3, 4, 7))),
         (&[(5, "ohm"), (30, "OSSuuu")], (8, Step::Wait(Obstacle::NotListed))),
         (&[(5, "ohm"), (30, "!oss")], (12, Step::Wait(Obstacle::NoRecords))),
@@ -292,19 +296,19 @@ fn a_node_gives_its_cluster_up_only_for_a_better_one() {
 }
 
 #[test]
-fn leases_stand_still_only_while_the_former_voters_cannot_grant() {
+fn leases_stand_still_only_while_the_old_voters_cannot_grant() {
     for (history, since) in [
         (&[(5, "ohm"), (30, "oRR")], Some(7)),
-        // They may be cut off.
+        // The voters may be partitioned.
         (&[(5, "ohm"), (30, "oSS")], None),
-        // They may restart with their disks.
+        // The voters may restart from disk.
         (&[(5, "ohm"), (30, "orr")], None),
         (&[(5, "ohm"), (30, "oRRv")], None),
     ] {
         let mut succession = succession(Origin::New);
-        let changes = changes(0, history, |census| {
-            next(&mut succession, census);
-            succession.is_between_clusters(&census, true)
+        let changes = changes(0, history, |view| {
+            next(&mut succession, view);
+            succession.is_between_clusters(&view, true)
         });
         assert_eq!(changes.get(1).map(|(second, _)| *second), since, "{history:?}");
     }
@@ -313,14 +317,14 @@ fn leases_stand_still_only_while_the_former_voters_cannot_grant() {
 #[test]
 fn a_restarted_node_waits_longer_and_assumes_the_worst() {
     let mut succession = succession(Origin::Restarted);
-    let mut steps = changes(0, &[(40, "orruu")], |census| next(&mut succession, census));
+    let mut steps = changes(0, &[(40, "orruu")], |view| next(&mut succession, view));
     assert_eq!(steps.pop(), Some((31, Step::Inherit(MayRun))));
 }
 
 #[test]
 fn a_node_without_a_ledger_starts_anew() {
     let empty = Some(LogPosition::EMPTY);
-    // its log, whether it has served callers -> when it starts as a new node
+    // the node's log, whether the node has served callers -> when the node starts anew
     for (log, has_served, step) in [
         (None, false, (3, Step::StartAsNewNode)),
         (None, true, (5, Step::StartEmpty(MayRun))),
@@ -330,9 +334,9 @@ fn a_node_without_a_ledger_starts_anew() {
         if has_served {
             succession.on_serving();
         }
-        let mut steps = changes(0, &[(1, "ohh"), (30, "oSSuu")], |mut census| {
-            census.own.healing.log = log;
-            next(&mut succession, census)
+        let mut steps = changes(0, &[(1, "ohh"), (30, "oSSuu")], |mut view| {
+            view.own.healing.log = log;
+            next(&mut succession, view)
         });
         assert_eq!(steps.pop(), Some(step), "{log:?}, {has_served}");
     }
@@ -342,9 +346,9 @@ fn a_node_without_a_ledger_starts_anew() {
 #[test]
 fn a_new_node_that_does_not_heal_starts_anew_if_the_hand_over_to_it_breaks_off() {
     let (anew, waits) = (Step::StartAsNewNode, Step::Wait(Obstacle::HealingOff));
-    let broken_off: History<'_> = &[(1, "ohhnn"), (1, "oeenn"), (60, "oSSnn")];
+    let aborted: History<'_> = &[(1, "ohhnn"), (1, "oeenn"), (60, "oSSnn")];
     let cases: [(Origin, History<'_>, _); 10] = [
-        (Origin::New, broken_off, (8, anew.clone())),
+        (Origin::New, aborted, (8, anew.clone())),
         // One voter has ended without announcing it, and another new node has started anew.
         (Origin::New, &[(1, "ohhnn"), (1, "oehnn"), (60, "oSRnu")], (9, anew.clone())),
         // A voter still tries to hand over.
@@ -357,7 +361,7 @@ fn a_new_node_that_does_not_heal_starts_anew_if_the_hand_over_to_it_breaks_off()
         (Origin::New, &[(1, "ohhnn"), (1, "oehnn"), (60, "oSsnn")], (5, waits.clone())),
         // The node has been a member for a while.
         (Origin::New, &[(14, "ohhnn"), (1, "oeenn"), (60, "oSSnn")], (16, waits.clone())),
-        (Origin::Restarted, broken_off, (3, waits.clone())),
+        (Origin::Restarted, aborted, (3, waits.clone())),
         // Too few nodes are left for a new cluster.
         (Origin::New, &[(1, "ohhn"), (1, "oeen"), (60, "oSSn")], (3, waits)),
         // The hand-over has succeeded.
@@ -366,37 +370,37 @@ fn a_new_node_that_does_not_heal_starts_anew_if_the_hand_over_to_it_breaks_off()
     for (origin, history, expected) in cases {
         let mut succession = succession(origin);
         succession.on_serving();
-        let mut steps = changes(0, history, |mut census| {
-            census.own.healing.heals = false;
-            next(&mut succession, census)
+        let mut steps = changes(0, history, |mut view| {
+            view.own.healing.heals = false;
+            next(&mut succession, view)
         });
         assert_eq!(steps.pop(), Some(expected), "{origin:?} {history:?}");
     }
 }
 
 #[test]
-fn an_empty_cluster_is_on_probation_until_it_has_waited_like_an_heir() {
-    let founder = Duty { is_untried: true, ..FOUNDER };
-    let follower = Duty { is_untried: true, ..FOLLOWER };
-    // duty, time to live, history -> the second in which the probation ends
-    let cases: [(Duty, u64, History<'_>, Option<u64>); 9] = [
+fn an_empty_cluster_is_on_probation_until_it_has_waited_like_a_successor() {
+    let founder = RaftStatus { needs_probation: true, ..FOUNDER };
+    let follower = RaftStatus { needs_probation: true, ..FOLLOWER };
+    // Raft status, time to live, history -> the second in which probation ends
+    let cases: [(RaftStatus, u64, History<'_>, Option<u64>); 9] = [
         (founder, 5, &[(30, "omm")], Some(16)),
         (follower, 5, &[(30, "ohm")], Some(16)),
         (follower, 5, &[(30, "omm")], None),
         (founder, 5, &[(3, "omm"), (30, "omms")], Some(21)),
         (founder, 0, &[(3, "omm"), (30, "ommsss")], None),
         (founder, 0, &[(1, "omm"), (30, "!omm")], None),
-        (Duty { is_only_voter: true, ..founder }, 0, &[(30, "!o")], Some(11)),
+        (RaftStatus { is_only_voter: true, ..founder }, 0, &[(30, "!o")], Some(11)),
         (FOUNDER, 5, &[(30, "omm")], Some(0)),
-        (Duty::default(), 5, &[(30, "ohm")], None),
+        (RaftStatus::default(), 5, &[(30, "ohm")], None),
     ];
-    for (duty, ttl, history, expected) in cases {
+    for (raft, ttl, history, expected) in cases {
         let mut mandate = Mandate::new(Unknown);
-        let changes = changes(ttl, history, |census| {
-            mandate.update(&census, duty);
+        let changes = changes(ttl, history, |view| {
+            mandate.update(&view, raft);
             mandate.is_on_probation()
         });
         let ended = changes.iter().find(|(_, is_on)| !is_on).map(|(second, _)| *second);
-        assert_eq!(ended, expected, "{duty:?} {history:?}");
+        assert_eq!(ended, expected, "{raft:?} {history:?}");
     }
 }

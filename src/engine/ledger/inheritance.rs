@@ -41,12 +41,12 @@ mod tests {
     }
 
     #[test]
-    fn an_heir_keeps_the_policies_and_begins_a_hold_without_owners() {
+    fn a_successor_keeps_the_policies_and_begins_a_hold_without_owners() {
         let incarnation = Incarnation { node: NodeId::new(1), run: NonZeroU64::MIN };
         let join = Command::Join { incarnation, shards: ShardCount::MIN, seen: Epoch::default() };
         let limits = Limits::new([RateLimit::new(1, Duration::from_secs(1)).unwrap()]).unwrap();
         let set = Command::SetLimits { pattern: LimitPattern::new("slack", "a").unwrap(), limits };
-        // In seconds: a hold that began 10 s ago, the hold of the heir -> how long it is held
+        // In seconds: a hold that began 10 s ago, the hold of the successor -> how long it is held
         for (former, hold, held_for) in [(0, 60, 60), (0, 0, 0), (30, 60, 60), (100, 60, 90)] {
             let mut ledger = Ledger::new();
             let former = Command::Hold { at_most: Duration::from_secs(former) };

@@ -123,7 +123,7 @@ impl Level {
         Self::of(Format::new(13))
     }
 
-    /// The level from which every heir waits out the delay of healing.
+    /// The level from which every successor waits out the delay of healing.
     #[must_use]
     pub fn of_heal_delay() -> Self {
         Self::of(Format::new(14))

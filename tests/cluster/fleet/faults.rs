@@ -241,7 +241,7 @@ async fn run(fault: Fault) -> Duration {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn voters_that_are_cut_off_stop_granting_before_their_heir_begins() {
+async fn voters_that_are_cut_off_stop_granting_before_their_successor_begins() {
     println!("no grant for {:.1?}", run(Fault::CutMajorityAndDns).await);
 }
 

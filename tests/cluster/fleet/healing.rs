@@ -94,7 +94,7 @@ async fn a_fleet_of_workers_in_rust_heals_with_its_state() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_survivor_continues_with_its_own_log_if_the_heir_dies_before_copying_it() {
+async fn a_survivor_continues_with_its_own_log_if_the_successor_dies_before_copying_it() {
     let trial = async |storage: &[&str]| {
         let mut fleet = Fleet::of_four(&[storage, &["--cold-start-hold=0s"]].concat()).await;
         let (killed, survivors) = fleet.two_voters_and_rest(&[0, 1, 2, 3]).await;
@@ -112,12 +112,12 @@ async fn a_survivor_continues_with_its_own_log_if_the_heir_dies_before_copying_i
             if let Some(follower) = survivors.iter().find(has_left) {
                 break *follower;
             }
-            assert!(began.elapsed() < TIME_LIMIT, "no survivor follows the heir");
+            assert!(began.elapsed() < TIME_LIMIT, "no survivor follows the successor");
             tokio::task::yield_now().await;
         };
-        let heir = [survivors[usize::from(survivors[0] == follower)]];
-        fleet.kill(&heir);
-        fleet.set_listed(&heir, false);
+        let successor = [survivors[usize::from(survivors[0] == follower)]];
+        fleet.kill(&successor);
+        fleet.set_listed(&successor, false);
         let running = [fleet.start(2), vec![follower]].concat();
         fleet.until_complete(&running).await;
         eventually("a grant", async || fleet.api(follower).take("other", 9, 1).await).await;
@@ -205,11 +205,11 @@ async fn the_handles_of_a_node_in_memory_stay_valid_when_it_heals() {
 
     nodes.truncate(1);
     // Before that, the dropped nodes could still grant, and a new node could copy the log and
-    // become the heir.
+    // become the successor.
     eventually("the majority is lost", async || admin.outage().is_some()).await;
     list([1, 4, 5]);
     let new = [4, 5].map(start);
-    // A leader without a majority still writes the charge to its log, where the heir finds it.
+    // A leader without a majority still writes the charge to its log, where the successor finds it.
     let waits = connection("waits", 1, Duration::from_millis(100));
     let waiting = tokio::time::timeout(TIME_LIMIT, throttler.throttle(&waits, || async {}));
     waiting.await.unwrap().unwrap();

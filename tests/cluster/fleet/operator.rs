@@ -53,7 +53,7 @@ async fn an_outage_names_cause_and_remedy_and_a_running_node_becomes_a_new_clust
     eventually("a grant", async || learner.take("short", 1, 1).await).await;
     assert!(!learner.take("long", 9, 3600).await, "each connection is held for its whole window");
 
-    // After a restart, the heir no longer tells former voters to join it.
+    // After a restart, the successor no longer tells former voters to join it.
     fleet.kill(&running[..1]);
     fleet.run(&running[..1]);
     fleet.until_complete(&running).await;

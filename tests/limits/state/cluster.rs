@@ -65,7 +65,7 @@ impl Cluster {
         next
     }
 
-    /// The cluster of an heir that has all entries, and so needs no hold.
+    /// The cluster of a successor that has all entries, and so needs no hold.
     pub(super) fn healed(&self) -> Self {
         let mut next = Self { ledger: through_a_snapshot(&self.ledger), ..self.clone() };
         next.index += 1;

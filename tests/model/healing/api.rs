@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use turnstile_engine::grant::ClusterId;
-use turnstile_engine::healing::{Lease, LeaseVersion, Report, Roster};
+use turnstile_engine::healing::{Lease, LeaseVersion, PodView, Report};
 use turnstile_engine::time::Timestamp;
 
 use super::model::{Fleet, PODS, Pods};
@@ -28,13 +28,13 @@ impl Api {
         }
     }
 
-    /// The roster of a node that learns this at `now`.
-    pub fn roster(self, former: Option<Roster<usize>>, now: Timestamp) -> Roster<usize> {
+    /// The pod view of a node that learns this at `now`.
+    pub fn pod_view(self, former: Option<PodView<usize>>, now: Timestamp) -> PodView<usize> {
         let mut ended = former.map_or_else(BTreeMap::new, |former| former.ended);
         for pod in self.ended.iter() {
             ended.entry(pod).or_insert(now);
         }
-        Roster {
+        PodView {
             lease: self.lease,
             version: self.version,
             ended,
@@ -55,13 +55,15 @@ impl Fleet {
 
     /// Makes the write that a node's mandate asks for. The node has read the Lease a second ago.
     pub fn take_lease(&mut self, node: usize, variant: Variant) {
-        let taking = self.run(node).mandate.takes_lease().filter(|_| self.look_up(node).is_some());
-        let (Some(taking), Some(api), Some(own)) = (taking, &mut self.api, self.pods[node].cluster)
+        let lease_write =
+            self.run(node).mandate.lease_write().filter(|_| self.look_up(node).is_some());
+        let (Some(lease_write), Some(api), Some(own)) =
+            (lease_write, &mut self.api, self.pods[node].cluster)
         else {
             return;
         };
-        let is_unchanged =
-            taking.instead_of == Some(api.lease) && taking.transitions == api.version.transitions;
+        let is_unchanged = lease_write.instead_of == Some(api.lease)
+            && lease_write.transitions == api.version.transitions;
         if variant == Variant::NoCompareAndSwap || is_unchanged {
             api.version.transitions += 1;
             api.lease = Lease::Held(ClusterId(own.number.into()));

@@ -4,7 +4,7 @@ use super::model::Change::{
     Crash, Cut, DeleteLease, End, Kill, Mend, Reject, Restart, Start, StopDns, Unlist,
 };
 use super::model::{Beginning, Event, HealingModel};
-use super::variant::{EMPTY_GRANTS, HEIR_GRANTS, ONE_MANDATE, Variant};
+use super::variant::{EMPTY_GRANTS, ONE_MANDATE, SUCCESSOR_GRANTS, Variant};
 use super::{explore_model, refute};
 
 const fn running(events: &'static [Event]) -> HealingModel {
@@ -20,16 +20,16 @@ fn founding_without_compare_and_swap_lets_both_halves_of_a_first_deploy_grant() 
 }
 
 #[test]
-fn an_heir_that_takes_a_deletion_by_force_for_an_end_grants_beside_its_predecessor() {
+fn a_successor_that_takes_a_deletion_by_force_for_an_end_grants_beside_its_predecessor() {
     let model = running(&[&[Cut("AB"), Start("DE"), Unlist("AB")], &[StopDns("AB")]]);
-    explore_model("two voters are deleted by force", &model, &[HEIR_GRANTS]);
+    explore_model("two voters are deleted by force", &model, &[SUCCESSOR_GRANTS]);
     refute(ONE_MANDATE, &HealingModel { variant: Variant::VanishedHasEnded, ..model });
 }
 
 #[test]
-fn voters_that_end_one_after_the_other_never_grant_beside_their_heir() {
+fn voters_that_end_one_after_the_other_never_grant_beside_their_successor() {
     let model = running(&[&[Cut("AB"), Start("DE"), End("A")], &[End("B")]]);
-    explore_model("two voters end", &model, &[HEIR_GRANTS]);
+    explore_model("two voters end", &model, &[SUCCESSOR_GRANTS]);
 }
 
 #[test]
@@ -48,12 +48,12 @@ fn more_events_in_kubernetes_never_let_two_clusters_grant() {
             &[&[Reject("AB"), Start("DE")], &[End("A")], &[Mend]],
         ),
         (
-            "voters restart after their heir has died",
+            "voters restart after their successor has died",
             &[&[Cut("AB"), Start("DE")], &[Kill("CDE"), Unlist("CDE"), Crash("AB"), Restart("AB")]],
         ),
     ];
     for (name, events) in explorations {
-        explore_model(name, &running(events), &[HEIR_GRANTS]);
+        explore_model(name, &running(events), &[SUCCESSOR_GRANTS]);
     }
 }
 

@@ -7,8 +7,8 @@ use std::time::Duration;
 use stateright::{Model, Property};
 use turnstile_engine::grant::ClusterId;
 use turnstile_engine::healing::{
-    HealingStatus, Lease, MARGIN, MandateState, Origin, Predecessor, RECORDS_LAST, Report,
-    STARTING_FOR, Step,
+    HealingStatus, Lease, MARGIN, MandateState, Origin, Predecessor, RECORDS_VALIDITY, Report,
+    STARTUP_GRACE, Step,
 };
 use turnstile_engine::time::Timestamp;
 
@@ -23,7 +23,7 @@ pub const FIRST_CLUSTER: Cluster = Cluster {
     ids: [0; PODS],
     log: 10,
     is_inherited: false,
-    began_untried: false,
+    began_on_probation: false,
 };
 
 /// The delay of healing. Longer ones only add states.
@@ -102,7 +102,7 @@ pub struct Cluster {
     pub log: u8,
     pub is_inherited: bool,
     /// Whether no cluster had granted with its ledger when it was founded.
-    pub began_untried: bool,
+    pub began_on_probation: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
@@ -226,8 +226,8 @@ impl Fleet {
         self.holds_mandate(node, variant) && !self.run(node).mandate.is_on_probation()
     }
 
-    pub fn is_untried(&self, cluster: Cluster) -> bool {
-        cluster.began_untried && !self.granted.contains(&cluster)
+    pub fn needs_probation(&self, cluster: Cluster) -> bool {
+        cluster.began_on_probation && !self.granted.contains(&cluster)
     }
 
     pub fn granting(&self) -> Option<Cluster> {
@@ -256,7 +256,7 @@ impl Fleet {
     fn perform(&mut self, node: usize, (step, origin): (Step<usize>, Origin)) {
         let keeps_log = self.run(node).keeps_log();
         let former = self.pods[node].kept.filter(|_| keeps_log).or(self.pods[node].cluster);
-        let began_untried = former.is_some_and(|it| self.is_untried(it));
+        let began_on_probation = former.is_some_and(|it| self.needs_probation(it));
         let ids = self.pods.each_ref().map(|pod| pod.ids);
         let pod = &mut self.pods[node];
         pod.kept = pod.kept.filter(|_| keeps_log);
@@ -283,7 +283,7 @@ impl Fleet {
                     ids,
                     log: former.log + 2,
                     is_inherited: true,
-                    began_untried,
+                    began_on_probation,
                 });
                 self.start_from(origin, node, predecessor);
             }
@@ -317,7 +317,7 @@ impl Fleet {
                 ids: self.pods.each_ref().map(|pod| pod.ids),
                 log: 0,
                 is_inherited: false,
-                began_untried: true,
+                began_on_probation: true,
             };
             voters.iter().for_each(|voter| self.pods[voter].cluster = Some(cluster));
         }
@@ -329,14 +329,14 @@ impl Fleet {
         self.records.pop_front();
         let now = self.now();
         for node in self.awake() {
-            let (own, duty) = (self.report(node), self.duty(node, model.variant));
+            let (own, raft) = (self.report(node), self.raft_status(node, model.variant));
             let seen = self.run_mut(node).receive(model, now);
-            let is_hasty = model.variant == Variant::HeirSkipsDelay && duty.is_heir;
+            let is_hasty = model.variant == Variant::SuccessorSkipsDelay && raft.is_successor;
             let delay = if is_hasty { Duration::ZERO } else { own.healing.delay };
             let own = Report { healing: HealingStatus { delay, ..own.healing }, ..own };
-            let electorate = self.electorate(node);
-            self.run_mut(node).succession.set_electorate(electorate);
-            let step = self.run_mut(node).decide(now, own, duty);
+            let voter_sets = self.voter_sets(node);
+            self.run_mut(node).succession.set_voter_sets(voter_sets);
+            let step = self.run_mut(node).decide(now, own, raft);
             self.perform(node, step);
             if own.cluster.is_none() {
                 self.find_cluster(node, &seen);
@@ -385,7 +385,8 @@ impl Fleet {
                 Pods::named(pods).iter().for_each(|node| self.start(node, Predecessor::Unknown));
             }
             Change::Inherit(pods) => {
-                let step = (Step::Inherit(Predecessor::MayRun), Origin::Heir { knows_all: false });
+                let step =
+                    (Step::Inherit(Predecessor::MayRun), Origin::Successor { knows_all: false });
                 Pods::named(pods).iter().for_each(|node| self.perform(node, step.clone()));
             }
             Change::StartAsNew(pods) => {
@@ -439,8 +440,8 @@ impl HealingModel {
         let restarts = changes.any(|change| matches!(change, Change::Restart(_)));
         let delay = if self.variant == Variant::NoDelay { Duration::ZERO } else { DELAY };
         let for_mandate =
-            Duration::from_secs(2 * u64::from(self.ttl)) + RECORDS_LAST + MARGIN + delay;
-        let longest_wait = if restarts { STARTING_FOR.max(for_mandate) } else { for_mandate };
+            Duration::from_secs(2 * u64::from(self.ttl)) + RECORDS_VALIDITY + MARGIN + delay;
+        let longest_wait = if restarts { STARTUP_GRACE.max(for_mandate) } else { for_mandate };
         let first = Some(FIRST_CLUSTER).filter(|_| self.beginning != Beginning::FirstDeploy);
         let listed = first.map(|first| first.voters).unwrap_or_default();
         let lease = first.map_or(Lease::Unused, |it| Lease::Held(ClusterId(it.number.into())));

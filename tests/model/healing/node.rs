@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use turnstile_engine::grant::{ClusterId, Incarnation, NodeId};
 use turnstile_engine::healing::{
-    Answer, Census, Contact, Duty, Electorate, HealingStatus, LogPosition, Mandate, Origin,
-    Predecessor, Records, Report, Step, Succession,
+    Answer, Contact, HealingStatus, LogPosition, Mandate, Origin, PeerView, Predecessor,
+    RaftStatus, Records, Report, Step, Succession, VoterSets,
 };
 use turnstile_engine::time::Timestamp;
 
@@ -58,12 +58,12 @@ impl Run {
         match (listed, &mut self.records) {
             (Some(listed), records) => {
                 let addresses = listed.iter().collect();
-                let former = records.take().and_then(|former| former.roster);
+                let former = records.take().and_then(|former| former.pod_view);
                 *records = Some(Records {
                     addresses,
                     asked_at,
                     ttl: Duration::from_secs(ttl),
-                    roster: api.map(|api| api.roster(former, asked_at)),
+                    pod_view: api.map(|api| api.pod_view(former, asked_at)),
                 });
             }
             (None, Some(last)) if model.variant == Variant::FailedLookupRenews => {
@@ -86,11 +86,16 @@ impl Run {
         self.succession.keeps_log()
     }
 
-    pub fn decide(&mut self, now: Timestamp, own: Report, duty: Duty) -> (Step<usize>, Origin) {
-        let census = Census { now, own, records: self.records.as_ref(), contacts: &self.contacts };
-        self.mandate.update(&census, duty);
-        let step = self.succession.next(&census);
-        let origin = self.succession.origin_after(&step, &census);
+    pub fn decide(
+        &mut self,
+        now: Timestamp,
+        own: Report,
+        raft: RaftStatus,
+    ) -> (Step<usize>, Origin) {
+        let view = PeerView { now, own, records: self.records.as_ref(), contacts: &self.contacts };
+        self.mandate.update(&view, raft);
+        let step = self.succession.next(&view);
+        let origin = self.succession.origin_after(&step, &view);
         (step, origin)
     }
 }
@@ -124,18 +129,18 @@ impl Fleet {
         }
     }
 
-    pub fn electorate(&self, node: usize) -> Electorate {
+    pub fn voter_sets(&self, node: usize) -> VoterSets {
         let ids_of = |cluster: Cluster| {
             cluster.voters.iter().map(|voter| node_id(voter, cluster.ids[voter])).collect()
         };
-        Electorate(self.pods[node].cluster.map(ids_of).into_iter().collect())
+        VoterSets(self.pods[node].cluster.map(ids_of).into_iter().collect())
     }
 
-    pub fn duty(&self, node: usize, variant: Variant) -> Duty {
-        let Some(cluster) = self.pods[node].cluster else { return Duty::default() };
+    pub fn raft_status(&self, node: usize, variant: Variant) -> RaftStatus {
+        let Some(cluster) = self.pods[node].cluster else { return RaftStatus::default() };
         let is_new = !self.served.contains(&cluster);
         let mut members = (0..PODS).filter(|other| self.pods[*other].cluster == Some(cluster));
-        Duty {
+        RaftStatus {
             is_replica: true,
             leads: self.leads(node),
             is_only_voter: cluster.voters.iter().eq([node])
@@ -143,8 +148,10 @@ impl Fleet {
             is_new,
             may_delay: true,
             needs_lease: self.api.is_some(),
-            is_heir: is_new && cluster.is_inherited && variant != Variant::HeirDoesNotWait,
-            is_untried: self.is_untried(cluster) && variant != Variant::NoProbation,
+            is_successor: is_new
+                && cluster.is_inherited
+                && variant != Variant::SuccessorDoesNotWait,
+            needs_probation: self.needs_probation(cluster) && variant != Variant::NoProbation,
         }
     }
 

@@ -11,13 +11,13 @@ use super::model::{FIRST_CLUSTER, Fleet, HealingModel};
 pub const ONE_MANDATE: &str = "at most one cluster holds a mandate";
 pub const NO_RETURN: &str = "a cluster that was replaced never grants again";
 
-pub const HEIR_GRANTS: &str = "the cluster of an heir grants";
+pub const SUCCESSOR_GRANTS: &str = "the cluster of a successor grants";
 pub const EMPTY_GRANTS: &str = "a cluster that began empty grants";
 pub const LAPSES: &str = "the mandate of a leader has lapsed";
 pub const RESUMES: &str = "the first cluster grants again after it has stopped";
 pub const VOTER_RETURNS: &str = "A has joined another cluster as a new node";
-pub const HEIR_YIELDS: &str = "C has inherited, and then joined the first cluster again";
-pub const TWO_HEIRS: &str = "two heirs gather nodes";
+pub const SUCCESSOR_YIELDS: &str = "C has inherited, and then joined the first cluster again";
+pub const TWO_SUCCESSORS: &str = "two successors gather nodes";
 
 /// The protocol, complete or with one rule or assumption left out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,14 +25,14 @@ pub enum Variant {
     Correct,
     /// All nodes have a delay of zero, and so take a refused connection for proof.
     NoDelay,
-    /// An heir waits only as long as a mandate lasts without the delay.
-    HeirSkipsDelay,
+    /// A successor waits only as long as a mandate lasts without the delay.
+    SuccessorSkipsDelay,
     /// The answers of the name server are older than their time to live.
     TtlIgnored,
     /// A failed or empty lookup counts as a confirmation of the last records.
     FailedLookupRenews,
-    /// An heir acquires its mandate like a cluster that has restarted.
-    HeirDoesNotWait,
+    /// A successor acquires its mandate like a cluster that has restarted.
+    SuccessorDoesNotWait,
     /// An empty cluster grants as soon as it has a mandate.
     NoProbation,
     /// Pings and lookups count from the arrival of their answers.
@@ -53,11 +53,11 @@ pub fn properties() -> Vec<Property<HealingModel>> {
             clusters.next().is_none_or(|one| clusters.all(|other| other == one))
         }),
         Property::always(NO_RETURN, |_, fleet: &Fleet| !fleet.has_returned),
-        Property::sometimes(HEIR_GRANTS, |_, fleet: &Fleet| {
+        Property::sometimes(SUCCESSOR_GRANTS, |_, fleet: &Fleet| {
             fleet.granted.last().is_some_and(|cluster| cluster.is_inherited)
         }),
         Property::sometimes(EMPTY_GRANTS, |_, fleet: &Fleet| {
-            fleet.granted.last().is_some_and(|cluster| cluster.began_untried)
+            fleet.granted.last().is_some_and(|cluster| cluster.began_on_probation)
         }),
         Property::sometimes(LAPSES, |_, fleet: &Fleet| {
             let has_lapsed = |node| fleet.run(node).mandate.state() == MandateState::Lapsed;
@@ -70,10 +70,10 @@ pub fn properties() -> Vec<Property<HealingModel>> {
             let cluster = fleet.pods[0].cluster;
             cluster.is_some_and(|it| it != FIRST_CLUSTER && !it.voters.has(0))
         }),
-        Property::sometimes(HEIR_YIELDS, |_, fleet: &Fleet| {
+        Property::sometimes(SUCCESSOR_YIELDS, |_, fleet: &Fleet| {
             fleet.pods[2].ids > 0 && fleet.pods[2].cluster == Some(FIRST_CLUSTER)
         }),
-        Property::sometimes(TWO_HEIRS, |_, fleet: &Fleet| {
+        Property::sometimes(TWO_SUCCESSORS, |_, fleet: &Fleet| {
             fleet.awake().filter(|node| fleet.run(*node).mandate.gathers()).count() > 1
         }),
     ]

@@ -12,11 +12,11 @@ pub enum Event {
     Fault(Fault),
     /// A run had only changes that must stop nothing.
     CalmRun,
-    /// A node became the heir.
+    /// A node became the successor.
     Inherited,
     /// It had kept its log for a successor that failed.
     InheritedKeptLog,
-    /// The cluster of an heir granted.
+    /// The cluster of a successor granted.
     Healed,
     /// The same while nodes of its predecessor were running.
     HealedBesideOldNodes,
@@ -31,7 +31,7 @@ pub enum Event {
     /// A voter of a replaced cluster started as a new node.
     VoterReturned,
     /// A node did not heal because of a node with healing off.
-    Unguarded,
+    PeerWithoutHealing,
     /// A new cluster had to have the operator's limits, and had them.
     StateKept,
     /// A long window had more than its limit, within the bound.
@@ -42,7 +42,7 @@ pub enum Event {
     FoundedAtOnce,
     /// The same from the checkpoint of a cluster that had released it.
     Restored,
-    /// An heir granted without a wait, because it had seen each former pod end.
+    /// A successor granted without a wait, because it had seen each former pod end.
     HealedAtOnce,
     /// A write failed, because another cluster had taken the Lease.
     RaceLost,
@@ -75,7 +75,7 @@ const REQUIRED: [Event; 19] = [
     Event::Lapsed,
     Event::Resumed,
     Event::VoterReturned,
-    Event::Unguarded,
+    Event::PeerWithoutHealing,
     Event::StateKept,
     Event::GrantedTwice,
     Event::SplitDeploy,

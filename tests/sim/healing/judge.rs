@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use turnstile_engine::grant::NodeId;
-use turnstile_engine::healing::{RECORDS_LAST, Records};
+use turnstile_engine::healing::{RECORDS_VALIDITY, Records};
 
 use super::coverage::{Event, Exception};
 use super::fleet::{Fleet, Pod};
@@ -37,7 +37,7 @@ pub struct Judge {
 pub struct Birth {
     at: Moment,
     founder: NodeId,
-    /// The cluster of the heir. `None` for an empty cluster.
+    /// The cluster of the successor. `None` for an empty cluster.
     predecessor: Option<usize>,
     /// The nodes whose answers the founder had.
     known: BTreeSet<NodeId>,
@@ -140,15 +140,15 @@ impl Fleet {
             let what = format!("cluster {id} has {has} of {owed} limits");
             return Err(("the operator's limits are kept", what));
         }
-        let is_heir = cluster.birth.predecessor.is_some();
+        let is_successor = cluster.birth.predecessor.is_some();
         let is_dead = |pod: &Pod| pod.node.is_none() && !pod.refuses && self.now < pod.listed_until;
         let events = [
             (Event::StateKept, owed > 0),
-            (Event::StartedEmpty, !is_heir),
-            (Event::Healed, is_heir),
-            (Event::HealedAtOnce, is_heir && self.now < cluster.birth.at + 6 * SECOND),
-            (Event::HealedBesideOldNodes, is_heir && self.members(other).0 != 0),
-            (Event::HealedBesideListedDead, is_heir && self.pods.iter().any(is_dead)),
+            (Event::StartedEmpty, !is_successor),
+            (Event::Healed, is_successor),
+            (Event::HealedAtOnce, is_successor && self.now < cluster.birth.at + 6 * SECOND),
+            (Event::HealedBesideOldNodes, is_successor && self.members(other).0 != 0),
+            (Event::HealedBesideListedDead, is_successor && self.pods.iter().any(is_dead)),
         ];
         events.into_iter().filter(|it| it.1).for_each(|(event, _)| self.coverage.count(event));
         Ok(())
@@ -200,7 +200,8 @@ impl Fleet {
         }
         let is_outnumbered = holders().any(|(_, node)| {
             // A paused node has not yet noticed that its records are old.
-            let is_old = |it: &Records<_>| it.asked_at + RECORDS_LAST <= node.clock.at(self.now);
+            let is_old =
+                |it: &Records<_>| it.asked_at + RECORDS_VALIDITY <= node.clock.at(self.now);
             let is_asleep =
                 node.paused_until > self.now && node.records.as_ref().is_some_and(is_old);
             let is_blind = node.blind_at >= birth.at || is_asleep;

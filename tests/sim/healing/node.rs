@@ -6,8 +6,8 @@ use std::num::NonZeroU64;
 use rand::RngExt as _;
 use turnstile_engine::grant::{ClusterId, Incarnation, NodeId};
 use turnstile_engine::healing::{
-    Answer, Candidacy, Census, Contact, HealingStatus, Mandate, MandateState, Obstacle, Origin,
-    Predecessor, RECENT, RECORDS_LAST, Records, Report, Step, Succession,
+    Answer, Candidacy, Contact, HealingStatus, MAX_ANSWER_AGE, Mandate, MandateState, Obstacle,
+    Origin, PeerView, Predecessor, RECORDS_VALIDITY, Records, Report, Step, Succession,
 };
 use turnstile_engine::ledger::LeaderClock;
 use turnstile_engine::time::{LedgerTime, Timestamp};
@@ -84,7 +84,7 @@ impl Node {
         let now = self.clock.at(now);
         self.contacts.iter().filter_map(move |(address, contact)| {
             let Answer { asked_at, report } = contact.answer?;
-            let is_current = now < asked_at + RECENT && contact.refused_at < Some(asked_at);
+            let is_current = now < asked_at + MAX_ANSWER_AGE && contact.refused_at < Some(asked_at);
             is_current.then_some((*address, report))
         })
     }
@@ -266,7 +266,7 @@ impl Fleet {
         let ttl = node.records.as_ref().map_or(ttl, |former| former.ttl.max(ttl));
         let asked_at = node.clock.at(now);
         node.records =
-            Some(Records { addresses: listed.iter().collect(), asked_at, ttl, roster: None });
+            Some(Records { addresses: listed.iter().collect(), asked_at, ttl, pod_view: None });
         node.looks_up_at = now + LOOKUP_INTERVAL;
     }
 
@@ -310,23 +310,22 @@ impl Fleet {
 
     /// The next step, and the origin of the run after it.
     fn decide(&mut self, address: usize) -> (Step<usize>, Origin) {
-        let (now, own, duty) = (self.now, self.report(address), self.duty(address));
-        let electorate = self.electorate(address);
+        let (now, own, raft) = (self.now, self.report(address), self.raft_status(address));
+        let voter_sets = self.voter_sets(address);
         let node = self.node_mut(address);
-        node.succession.set_electorate(electorate);
+        node.succession.set_voter_sets(voter_sets);
         let (local, records) = (node.clock.at(now), node.records.as_ref());
-        if records.is_none_or(|records| records.asked_at + RECORDS_LAST <= local) {
+        if records.is_none_or(|records| records.asked_at + RECORDS_VALIDITY <= local) {
             node.blind_at = now;
         }
-        let census = Census { now: local, own, records, contacts: &node.contacts };
+        let view = PeerView { now: local, own, records, contacts: &node.contacts };
         let former = node.mandate.state();
         if own.healing.heals {
-            node.mandate.update(&census, duty);
+            node.mandate.update(&view, raft);
         }
-        let (state, step) = (node.mandate.state(), node.succession.next(&census));
+        let (state, step) = (node.mandate.state(), node.succession.next(&view));
         let is_last = !matches!(step, Step::Stay | Step::Wait(_));
-        let origin =
-            if is_last { node.succession.origin_after(&step, &census) } else { Origin::New };
+        let origin = if is_last { node.succession.origin_after(&step, &view) } else { Origin::New };
         let former_step = std::mem::replace(&mut node.step, step.clone());
         node.kept = node.kept.filter(|_| node.succession.keeps_log());
         let had_mandate = node.first_mandate_at.is_some();
@@ -336,18 +335,18 @@ impl Fleet {
         if (state == MandateState::Held && !node.mandate.is_on_probation()) || !own.healing.heals {
             node.may_grant_since.get_or_insert(now);
         }
-        if state != former && duty.is_replica {
+        if state != former && raft.is_replica {
             self.tell(format!("pod {address} of cluster {:?}: {state:?}", own.cluster.unwrap().0));
             if former == MandateState::Held {
                 self.coverage.count(Event::Lapsed);
-            } else if state == MandateState::Held && had_mandate && duty.leads {
+            } else if state == MandateState::Held && had_mandate && raft.leads {
                 self.coverage.count(Event::Resumed);
             }
         }
         if step != former_step && step != Step::Stay {
             self.tell(format!("pod {address}: {step:?}"));
-            if matches!(step, Step::Wait(Obstacle::Unguarded(_))) {
-                self.coverage.count(Event::Unguarded);
+            if matches!(step, Step::Wait(Obstacle::PeerWithoutHealing(_))) {
+                self.coverage.count(Event::PeerWithoutHealing);
             }
         }
         (step, origin)

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use rand::RngExt as _;
 use turnstile_engine::grant::{Incarnation, LogIndex, NodeId};
-use turnstile_engine::healing::{Duty, Electorate, LogPosition, MandateState, Report};
+use turnstile_engine::healing::{LogPosition, MandateState, RaftStatus, Report, VoterSets};
 use turnstile_engine::ledger::{Command, CommandOutcome, LeaderClock, Ledger, LedgerEntry};
 use turnstile_engine::membership::{
     MembershipChange, NodeObservation, Replicas, Role, VOTERS, plan,
@@ -85,13 +85,13 @@ impl Fleet {
         self.add_cluster(birth, Vec::new(), voters);
     }
 
-    pub fn inherit(&mut self, heir: usize) {
-        let Storage { cluster: former, log, .. } = self.pods[heir].storage;
+    pub fn inherit(&mut self, successor: usize) {
+        let Storage { cluster: former, log, .. } = self.pods[successor].storage;
         let (cluster, former) = (self.clusters.len(), former.unwrap());
-        self.tell(format!("pod {heir} continues cluster {former} as cluster {cluster}"));
+        self.tell(format!("pod {successor} continues cluster {former} as cluster {cluster}"));
         self.coverage.count(Event::Inherited);
-        let (birth, log) = (self.birth(heir, Some(former)), &self.clusters[former].log[..log]);
-        self.add_cluster(birth, log.to_vec(), [heir].into_iter().collect());
+        let (birth, log) = (self.birth(successor, Some(former)), &self.clusters[former].log[..log]);
+        self.add_cluster(birth, log.to_vec(), [successor].into_iter().collect());
     }
 
     fn add_cluster(&mut self, birth: Birth, log: Vec<Entry>, voters: Addresses) {
@@ -145,10 +145,10 @@ impl Fleet {
         storage.cluster.is_some_and(|id| self.clusters[id].replicas.voters.contains(&storage.id))
     }
 
-    pub fn electorate(&self, address: usize) -> Electorate {
+    pub fn voter_sets(&self, address: usize) -> VoterSets {
         let Storage { cluster, log, .. } = self.pods[address].storage;
         let last = cluster.and_then(|id| self.clusters[id].log[..log].last());
-        Electorate(last.map(|entry| entry.voters.clone()).into_iter().collect())
+        VoterSets(last.map(|entry| entry.voters.clone()).into_iter().collect())
     }
 
     /// The nodes answer pings, but are too slow to keep or elect a leader.
@@ -158,26 +158,26 @@ impl Fleet {
         }
     }
 
-    pub fn duty(&self, address: usize) -> Duty {
+    pub fn raft_status(&self, address: usize) -> RaftStatus {
         let Storage { cluster, is_replica, log, id } = self.pods[address].storage;
-        let Some(index) = cluster else { return Duty::default() };
+        let Some(index) = cluster else { return RaftStatus::default() };
         let (cluster, node) = (&self.clusters[index], self.node(address));
         let Replicas { voters, learners } = &cluster.replicas;
         let answers = |learner: &NodeId| {
             node.reports(self.now).any(|(_, other)| other.incarnation.node == *learner)
         };
         let is_current = log == cluster.log.len();
-        Duty {
+        RaftStatus {
             is_replica,
             leads: cluster.leader == Some((address, node.incarnation)),
             is_only_voter: voters.len() == 1
                 && voters.contains(&id)
                 && learners.iter().all(answers),
             is_new: is_current && cluster.is_new(),
-            is_heir: is_current && cluster.ledger.is_just_inherited(),
+            is_successor: is_current && cluster.ledger.is_just_inherited(),
             may_delay: true,
             needs_lease: node.view.is_some(),
-            is_untried: self.needs_hold(index) && LeaderClock::has_not_begun(node.applied.0),
+            needs_probation: self.needs_hold(index) && LeaderClock::has_not_begun(node.applied.0),
         }
     }
 

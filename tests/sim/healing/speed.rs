@@ -32,7 +32,7 @@ fn kill_two_voters(fleet: &mut Fleet, dead: Dead) {
     }
 }
 
-/// The time until the first entry of an heir, which must have the operator's limits.
+/// The time until the first entry of a successor, which must have the operator's limits.
 fn healing_time(fleet: &mut Fleet) -> Moment {
     let began = fleet.now;
     fleet.tick().unwrap();
@@ -57,7 +57,7 @@ fn two_dead_voters_of_three_are_replaced_in_time() {
                 let mut fleet = steady(seed, 4, ttl);
                 kill_two_voters(&mut fleet, dead);
                 let time = healing_time(&mut fleet);
-                assert_eq!(fleet.clusters.len(), 2, "seed {seed} needs more than one heir");
+                assert_eq!(fleet.clusters.len(), 2, "seed {seed} needs more than one successor");
                 time
             });
             let slowest = times.max().unwrap();
@@ -80,15 +80,15 @@ fn two_pods_heal_within_30_seconds_after_one_has_restarted_without_its_data() {
 }
 
 #[test]
-fn a_survivor_continues_with_its_own_log_if_the_heir_dies_before_copying_it() {
+fn a_survivor_continues_with_its_own_log_if_the_successor_dies_before_copying_it() {
     for seed in 1..=20 {
         let mut fleet = steady(seed, 4, SECOND);
         kill_two_voters(&mut fleet, Dead::Refuse);
         while fleet.awake().iter().all(|address| fleet.node(address).kept.is_none()) {
             fleet.tick().unwrap();
         }
-        let heir = fleet.members(1).iter().find(|it| fleet.pods[*it].storage.log > 0).unwrap();
-        fleet.strike(Fault::KillPods, heir, Moment::MAX, true);
+        let successor = fleet.members(1).iter().find(|it| fleet.pods[*it].storage.log > 0).unwrap();
+        fleet.strike(Fault::KillPods, successor, Moment::MAX, true);
         assert!(healing_time(&mut fleet) <= 30 * SECOND, "{}", fleet.story.join("\n"));
     }
 }

@@ -11,7 +11,7 @@ use super::connection::CallError;
 use super::{Kubernetes, RETRY_DELAY, Shared};
 use crate::clock;
 use crate::engine::grant::{ClusterId, NodeId};
-use crate::engine::healing::{Lease, LeaseVersion, Taking};
+use crate::engine::healing::{ExpectedLease, Lease, LeaseVersion, LeaseWrite};
 use crate::engine::time::Timestamp;
 use crate::events;
 use crate::kubernetes::view::{Follows, LeaseReading};
@@ -101,25 +101,25 @@ impl Shared {
     async fn read_and_take(
         &self,
         name: &str,
-        order: Option<(ClusterId, Taking)>,
+        order: Option<(ClusterId, LeaseWrite)>,
     ) -> Result<(), CallError> {
         let asked_at = self.clock.now();
         let object = self.read_lease(name).await?;
         self.publish(&object, asked_at);
         let former = state(&object);
-        let is_expected = |taking: &Taking| {
-            taking
+        let is_expected = |write: &LeaseWrite| {
+            write
                 .instead_of
-                .is_none_or(|it| it == former && taking.transitions == version(&object).transitions)
+                .is_none_or(|it| it == former && write.transitions == version(&object).transitions)
         };
-        let Some((cluster, taking)) = order.filter(|(_, taking)| is_expected(taking)) else {
+        let Some((cluster, write)) = order.filter(|(_, write)| is_expected(write)) else {
             return Ok(());
         };
         let follows = former.cluster().map_or(NOBODY.to_owned(), |last| last.to_string());
-        let taken = changed(object, Some(cluster), taking.is_at_once.then_some((FOLLOWS, follows)));
+        let taken = changed(object, Some(cluster), write.skips_wait.then_some((FOLLOWS, follows)));
         match self.write_lease(name, &taken).await {
             Ok(taken) => {
-                events::info!(lease = name, %cluster, at_once = taking.is_at_once, "took the Lease");
+                events::info!(lease = name, %cluster, at_once = write.skips_wait, "took the Lease");
                 self.publish(&taken, asked_at);
                 Ok(())
             }
@@ -165,11 +165,11 @@ impl Kubernetes {
     pub(crate) async fn claim_founding(
         &self,
         node: NodeId,
-        read: (Lease, LeaseVersion),
+        read: ExpectedLease,
     ) -> Result<bool, String> {
         let Some(name) = &self.0.needs.lease else { return Ok(false) };
         let mut object = self.0.read_lease(name).await.map_err(|error| error.to_string())?;
-        if (state(&object), version(&object)) != read {
+        if state(&object) != read.lease || version(&object) != read.version {
             return Ok(false);
         }
         let annotations = object.metadata.annotations.get_or_insert_default();

@@ -16,7 +16,7 @@ use self::connection::{CallError, Connection};
 use super::{KubernetesError, Needs, View};
 use crate::clock::{self, Clock};
 use crate::engine::grant::ClusterId;
-use crate::engine::healing::Taking;
+use crate::engine::healing::LeaseWrite;
 use crate::events;
 
 /// How long a start waits for the checks of its rights. A container may restart during an outage of
@@ -38,7 +38,7 @@ struct Shared {
     view: watch::Sender<View>,
     /// How often the Lease is read. `None` while the node needs no current records.
     interval: watch::Sender<Option<Duration>>,
-    order: watch::Sender<Option<(ClusterId, Taking)>>,
+    order: watch::Sender<Option<(ClusterId, LeaseWrite)>>,
 }
 
 impl Kubernetes {
@@ -81,7 +81,7 @@ impl Kubernetes {
     }
 
     /// Has a cluster written into the Lease, until this is called with `None`.
-    pub(crate) fn take_lease(&self, order: Option<(ClusterId, Taking)>) {
+    pub(crate) fn take_lease(&self, order: Option<(ClusterId, LeaseWrite)>) {
         self.0.order.send_if_modified(|set| std::mem::replace(set, order) != order);
     }
 }

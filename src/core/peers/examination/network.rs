@@ -27,7 +27,7 @@ impl Peers {
             excluded: self.excluded_nodes(),
             probation: self.probation(),
             stop_warning: self.stop_warning(),
-            rival: self.rival().map(|(node, cluster)| format!("{node} of cluster {cluster}")),
+            rival: self.rival().map(|rival| format!("{} of cluster {}", rival.node, rival.cluster)),
             ..Default::default()
         };
         for link in self.links().iter().filter(|link| self.ping_interval(link).is_some()) {

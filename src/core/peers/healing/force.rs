@@ -1,4 +1,4 @@
-//! Lets an operator replace a cluster that has lost its majority, where healing does not.
+//! Lets an operator replace a cluster that has lost its quorum, if healing is off or blocked.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use thiserror::Error;
 use super::{Inheritance, outage};
 use crate::consensus::Consensus;
 use crate::engine::grant::{ClusterId, NodeId};
-use crate::engine::healing::{Contact, LogPosition, Predecessor, RECENT};
+use crate::engine::healing::{Contact, LogPosition, MAX_ANSWER_AGE, Predecessor, Rival};
 use crate::peers::Peers;
 
 /// Why no new cluster was forced.
@@ -18,7 +18,7 @@ pub enum ForceError {
     #[error("the node's cluster has a majority, so there is nothing to recover")]
     Works,
     #[error("a second cluster would exceed the limits, because {}", outage::replaced_by(*.0))]
-    Replaced((NodeId, ClusterId)),
+    Replaced(Rival),
     #[error(
         "node {node} has no log, so there is nothing to recover: choose a voter or a learner; if \
          none is left, start all nodes again with empty data directories"
@@ -41,24 +41,24 @@ pub struct Survivor {
 }
 
 impl Peers {
-    /// Describes this node as the origin of a new cluster.
+    /// Describes this node as the founder of a forced cluster.
     ///
     /// # Errors
-    /// When its cluster or that of a peer works, or it has no log.
+    /// When this node's cluster or a peer's cluster works, or the node has no log.
     pub(crate) fn survivor(&self, consensus: &Consensus) -> Result<Survivor, ForceError> {
-        // A node that is catching up has had no contact with its majority yet.
+        // A node that is still catching up has had no quorum contact, so check the peers too.
         let is_isolated = *self.shared.is_isolated.borrow();
         if !is_isolated || self.reachable().any(|peer| peer.status.serves) {
             return Err(ForceError::Works);
         }
-        if let Some(rival) = self.with_census(|census| census.rival()) {
+        if let Some(rival) = self.with_peer_view(|view| view.rival()) {
             return Err(ForceError::Replaced(rival));
         }
         let (node, cluster) = (self.node(), self.shared.identity.cluster());
         let log = consensus.log_position().ok_or(ForceError::NoLog { node })?;
         let now = self.clock().now();
         let log_of = |contact: Contact| {
-            let answer = contact.answer.filter(|answer| now < answer.asked_at + RECENT)?;
+            let answer = contact.answer.filter(|answer| now < answer.asked_at + MAX_ANSWER_AGE)?;
             answer.report.healing.log.filter(|_| answer.report.cluster == Some(cluster))
         };
         let links = self.links();
@@ -74,10 +74,10 @@ impl Peers {
         })
     }
 
-    /// Has this node continue as the heir of its cluster. The nodes that do not answer count as
-    /// dead.
+    /// Makes this node found a successor in the next step. The nodes at suspected addresses count
+    /// as dead, so the operator is responsible for avoiding split brain.
     pub(crate) fn force_new_cluster(&self) {
-        let dead = self.with_census(|census| census.in_doubt().cloned().collect());
+        let dead = self.with_peer_view(|view| view.suspected().cloned().collect());
         *self.shared.healing.forced.lock() = Some(Inheritance {
             predecessor: Predecessor::DeclaredDead(dead),
             replaces: Some(self.shared.identity.cluster()),

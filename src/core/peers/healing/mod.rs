@@ -1,16 +1,17 @@
-//! Keeps this node's mandate up to date, and decides when the node leaves its cluster.
+//! The task that renews this node's mandate (the cluster's lease to grant), and ends the node's run
+//! when the cluster must be replaced.
 //!
-//! [`crate::engine::healing`] makes the decisions. `census` gives it the records and the answers to
-//! pings, `outage` and `waits` explain to operators what it waits for, and `force` lets them decide
-//! instead.
+//! [`crate::engine::healing`] makes the decisions, and defines the terms. `peer_view` collects the
+//! engine's input, `outage` and `waits` explain the decisions to operators, and `force` lets an
+//! operator override the engine. `between_clusters` keeps holds alive during healing.
 //!
-//! Must not: change the node's storage. It returns a [`Restart`], which `node` performs.
+//! Must not: change the node's storage. The task returns a [`Restart`], which `node` performs.
 
-mod census;
+mod between_clusters;
 #[cfg(feature = "server")]
 mod force;
-mod interregnum;
 mod outage;
+mod peer_view;
 mod waits;
 
 use std::num::NonZeroUsize;
@@ -20,18 +21,18 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 
+pub(crate) use self::between_clusters::BetweenClusters;
 #[cfg(feature = "server")]
 pub use self::force::{ForceError, Survivor};
-pub(crate) use self::interregnum::Interregnum;
 use self::outage::{OWN_STALL, OutageLog};
-use self::waits::{DoubtLog, describe_probation};
+use self::waits::{StopWarningLog, describe_probation};
 use super::{Peers, QUORUM_TIMEOUT};
 use crate::clock;
-use crate::consensus::{Consensus, Estate};
+use crate::consensus::{Consensus, KeptLedger};
 use crate::engine::grant::ClusterId;
 use crate::engine::healing::{
-    Census, Duty, Electorate, HealingStatus, LogPosition, Mandate, Origin, Predecessor, Records,
-    Step, Succession,
+    HealingStatus, LogPosition, Mandate, Origin, PeerView, Predecessor, RaftStatus, Records, Step,
+    Succession, VoterSets,
 };
 use crate::engine::ledger::{LeaderClock, Level};
 use crate::engine::membership::{PRESENT_WITHIN, Role};
@@ -40,22 +41,26 @@ use crate::events;
 use crate::kubernetes::Kubernetes;
 use crate::wire::v1::StopWarning;
 
-/// How often the mandate is renewed while the cluster works, and otherwise.
+/// The time between steps while the cluster works. A mandate is renewed eight times within the
+/// validity of a ping, so a late step does no harm.
 const STEADY_INTERVAL: Duration = Duration::from_millis(500);
-const INTERVAL: Duration = Duration::from_millis(100);
+
+/// The time between steps while the cluster does not grant, when each interval prolongs the outage.
+const OUTAGE_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How a node takes part in healing.
 #[derive(Debug, Clone)]
 pub(crate) struct HealingConfig {
-    /// Whether it heals, and grants only with a mandate.
+    /// Whether the node heals, and grants only with a mandate.
     pub heals: bool,
     /// See [`HealingStatus::delay`].
     pub delay: Duration,
-    /// Whether a new cluster holds back. Otherwise the operator has ruled out a former one.
-    pub holds: bool,
-    /// The fewest nodes of a new cluster.
+    /// Whether a new cluster makes a cold-start wait. If not, the operator has ruled out a previous
+    /// cluster.
+    pub has_cold_start_wait: bool,
+    /// The minimum number of nodes that found an empty cluster.
     pub expect: NonZeroUsize,
-    /// Whether its data directory must keep its node id.
+    /// Whether the node id in the data directory must not change.
     pub keeps_id: bool,
     pub is_in_memory: bool,
     pub inheritance: Inheritance,
@@ -65,26 +70,26 @@ pub(crate) struct HealingConfig {
 
 /// What all runs of a node share.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Lineage {
-    /// The ledger of the former run, until this one has the log of the successor.
-    pub estate: Arc<Mutex<Option<Estate>>>,
-    pub interregnum: Interregnum,
-    /// Whether a node has answered whose records come from DNS.
+pub(crate) struct AcrossRuns {
+    /// The previous run's ledger, which is kept until the successor's log is replicated.
+    pub kept_ledger: Arc<Mutex<Option<KeptLedger>>>,
+    pub between_clusters: BetweenClusters,
+    /// Whether a peer that uses DNS has ever answered.
     pub has_met_dns: Arc<AtomicBool>,
 }
 
-/// What a node remembers of its former cluster.
+/// What one run of a node passes to the next run.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Inheritance {
     pub predecessor: Predecessor<String>,
-    /// The former cluster, if an operator has replaced it.
+    /// The previous cluster, if an operator has forced the replacement.
     pub replaces: Option<ClusterId>,
-    /// `None` if the storage tells it.
+    /// `None` if the origin follows from whether the storage has a cluster.
     pub origin: Option<Origin>,
-    pub lineage: Lineage,
+    pub across_runs: AcrossRuns,
 }
 
-/// How a node continues when it has left its cluster.
+/// How a node continues after leaving a cluster.
 #[derive(Debug, Clone)]
 pub(crate) struct Restart {
     pub role: NextRole,
@@ -94,47 +99,44 @@ pub(crate) struct Restart {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NextRole {
     NewNode,
-    /// A new node that keeps its ledger until it has the log of the successor.
+    /// A new node that keeps the old ledger until the successor's log is replicated.
     Follower,
-    Heir,
+    Successor,
 }
 
 /// The state of healing that other tasks of the node read and write.
 #[derive(Debug)]
 pub(super) struct HealingState {
     mandate: Mutex<Mandate<String>>,
-    /// Without the state of the mandate, which depends on the time.
+    /// The status as of the last step. The mandate depends on the time, and is added on each read.
     status: Mutex<HealingStatus>,
     records: Mutex<Option<Arc<Records<String>>>>,
-    /// [`Lineage::has_met_dns`]. It is set only if the records come from Kubernetes.
+    /// [`AcrossRuns::has_met_dns`], set only if the records come from Kubernetes.
     has_met_dns: OnceLock<Arc<AtomicBool>>,
-    /// Why the last lookup has failed, if it has.
+    /// The error of the last lookup, or `None` after a success.
     lookup_error: Mutex<Option<String>>,
-    /// Why nothing is granted, and what to do about it.
+    /// The cause and the remedy of the current outage.
     outage: Mutex<Option<String>>,
-    /// What an operator has ordered.
+    /// An operator's pending request to force a new cluster.
     forced: Mutex<Option<Inheritance>>,
     serves_since: Mutex<Option<Timestamp>>,
-    /// Why the hold of a new cluster has not begun. `None` if it has.
+    /// Why the cold-start wait has not begun. `None` unless the cluster is on probation.
     probation: Mutex<Option<String>>,
-    /// Set while this node leads a cluster that is about to stop for safety.
+    /// Set while this node leads a cluster whose mandate is about to expire.
     stop_warning: Mutex<Option<StopWarning>>,
 }
 
 impl HealingState {
     pub(super) fn new() -> Self {
-        let mandate = Mutex::new(Mandate::new(Predecessor::default()));
-        let (status, records, lookup_error, outage, forced, serves_since, probation) =
-            Default::default();
         Self {
-            mandate,
-            status,
-            records,
-            lookup_error,
-            outage,
-            forced,
-            serves_since,
-            probation,
+            mandate: Mutex::new(Mandate::new(Predecessor::default())),
+            status: Mutex::default(),
+            records: Mutex::default(),
+            lookup_error: Mutex::default(),
+            outage: Mutex::default(),
+            forced: Mutex::default(),
+            serves_since: Mutex::default(),
+            probation: Mutex::default(),
             stop_warning: Mutex::default(),
             has_met_dns: OnceLock::new(),
         }
@@ -142,29 +144,30 @@ impl HealingState {
 }
 
 impl Peers {
-    /// This node's part in healing, as it reports it to others.
+    /// The healing status that this node reports to peers.
     pub(super) fn healing_status(&self) -> HealingStatus {
         let status = *self.shared.healing.status.lock();
         self.shared.healing.mandate.lock().status_at(self.clock().now(), status)
     }
 
-    /// What a new cluster waits for before its hold begins, for people. `None` if it does not wait,
-    /// or if this node is an observer.
+    /// Explains to operators why the cold-start wait has not begun. `None` if the cluster is not on
+    /// probation, or if this node is an observer.
     pub(super) fn probation(&self) -> Option<String> {
         self.shared.healing.probation.lock().clone()
     }
 
-    /// When the cluster stops for safety. `None` unless that is near, and this node leads.
+    /// When the cluster will stop granting to avoid split brain. `None` unless this node leads and
+    /// the mandate is about to expire.
     pub(super) fn stop_warning(&self) -> Option<StopWarning> {
         self.shared.healing.stop_warning.lock().clone()
     }
 
-    /// Why this node's cluster grants nothing, and what to do about it. `None` while it works.
+    /// Why this node's cluster grants nothing, with the remedy. `None` while the cluster works.
     pub(crate) fn outage(&self) -> Option<String> {
         let (state, now) = (&self.shared.healing, self.clock().now());
-        // A node that has just started may not have heard of its majority yet.
+        // A node that has just started may not have heard from a quorum yet.
         let since_start = || state.serves_since.lock().map(|since| now.saturating_since(since));
-        // By the same reading as readiness, which quotes this.
+        // The readiness check quotes this text, so both must use the same measure of silence.
         let silence = self.since_quorum_contact().or_else(since_start);
         state.outage.lock().clone().filter(|_| silence.is_none_or(|span| span >= QUORUM_TIMEOUT))
     }
@@ -175,20 +178,22 @@ impl Peers {
     }
 }
 
-/// Prepares healing, and returns its task. The task ends when the node must leave its cluster.
+/// Prepares healing, and returns the task, which ends when the node must leave its cluster.
 pub(crate) fn heal(
     peers: Peers,
     consensus: Arc<Consensus>,
     config: HealingConfig,
 ) -> impl Future<Output = Restart> + Send + 'static {
-    let (now, Inheritance { predecessor, replaces, origin, lineage }) =
-        (peers.clock().now(), config.inheritance.clone());
+    let now = peers.clock().now();
+    let Inheritance { predecessor, replaces, origin, across_runs } = config.inheritance.clone();
     let stored = if peers.shared.identity.is_bound() { Origin::Restarted } else { Origin::New };
-    let has_its_log =
-        |it: &Origin| !matches!(it, Origin::Following { .. }) || lineage.estate.lock().is_some();
+    let has_its_log = |it: &Origin| {
+        !matches!(it, Origin::Following { .. }) || across_runs.kept_ledger.lock().is_some()
+    };
     let succession =
         Succession::new(now, origin.filter(has_its_log).unwrap_or(stored), config.expect);
-    // Both before the first ping is answered, and before the first entry is stamped.
+    // Set up before the task runs: the first answer to a ping needs the status, and the first log
+    // entry must already require a mandate.
     let (heals, delay, log) = (config.heals, config.delay, reported_log(&consensus));
     let is_in_memory = config.is_in_memory;
     let status =
@@ -198,7 +203,7 @@ pub(crate) fn heal(
         consensus.mandate().require();
     }
     if config.kubernetes.is_some() {
-        peers.shared.healing.has_met_dns.get_or_init(|| Arc::clone(&lineage.has_met_dns));
+        peers.shared.healing.has_met_dns.get_or_init(|| Arc::clone(&across_runs.has_met_dns));
     }
     *peers.shared.healing.mandate.lock() = Mandate::new(predecessor);
     Healer {
@@ -207,14 +212,14 @@ pub(crate) fn heal(
         config,
         succession,
         outages: OutageLog::new(now),
-        doubts: DoubtLog::default(),
+        stop_warnings: StopWarningLog::default(),
         catches_up_until: now,
     }
     .run()
 }
 
-/// The end of the log, as nodes compare it. After a restart, the ledger is empty only because the
-/// log is not applied yet.
+/// The log position that this node reports for the choice of a successor. An empty ledger counts as
+/// empty only once the log is applied, because every ledger looks empty after a restart.
 fn reported_log(consensus: &Consensus) -> Option<LogPosition> {
     let position = consensus.log_position()?;
     let is_applied = consensus.raft_status().applied_index == Some(position.index);
@@ -227,7 +232,7 @@ struct Healer {
     config: HealingConfig,
     succession: Succession,
     outages: OutageLog,
-    doubts: DoubtLog,
+    stop_warnings: StopWarningLog,
     /// Until when the silence of peers may be due to a stall of this node.
     catches_up_until: Timestamp,
 }
@@ -236,14 +241,14 @@ impl Healer {
     async fn run(mut self) -> Restart {
         loop {
             let peers = self.peers.clone();
-            if let Some(restart) = peers.with_census(|census| self.step(census)) {
+            if let Some(restart) = peers.with_peer_view(|view| self.step(view)) {
                 return restart;
             }
             let awaits_mandate = self.config.heals
                 && !self.consensus.has_mandate()
                 && peers.role_of(peers.node()) != Role::Observer;
             let is_steady = peers.has_working_cluster() && !awaits_mandate;
-            let interval = if is_steady { STEADY_INTERVAL } else { INTERVAL };
+            let interval = if is_steady { STEADY_INTERVAL } else { OUTAGE_INTERVAL };
             // A new replica may be the leader within a moment, so a change of roles ends the wait.
             let mut changed = peers.shared.changed.subscribe();
             let slept_at = peers.clock().now();
@@ -254,61 +259,62 @@ impl Healer {
         }
     }
 
-    fn step(&mut self, census: &Census<'_, String>) -> Option<Restart> {
+    fn step(&mut self, view: &PeerView<'_, String>) -> Option<Restart> {
         if let Some(inheritance) = self.peers.shared.healing.forced.lock().take() {
             events::warn!("an operator has forced a new cluster with this node's ledger");
-            return Some(Restart { role: NextRole::Heir, inheritance });
+            return Some(Restart { role: NextRole::Successor, inheritance });
         }
-        let waits_until = self.config.heals.then(|| self.update_mandate(census)).flatten();
+        let waits_until = self.config.heals.then(|| self.update_mandate(view)).flatten();
         let state = &self.peers.shared.healing;
         if self.config.keeps_id || state.serves_since.lock().is_some() {
             self.succession.on_serving();
         }
-        self.succession.set_electorate(self.electorate());
-        let step = self.succession.next(census);
-        let lineage = &self.config.inheritance.lineage;
+        self.succession.set_voter_sets(self.voter_sets());
+        let step = self.succession.next(view);
+        let across_runs = &self.config.inheritance.across_runs;
         if !self.succession.keeps_log() {
-            lineage.estate.lock().take();
+            across_runs.kept_ledger.lock().take();
         }
-        let lacks_quorum = self.peers.missing_majority(&self.consensus).is_some();
-        lineage
-            .interregnum
-            .record(census.now, self.succession.is_between_clusters(census, lacks_quorum));
+        let lacks_quorum = self.peers.lost_quorum(&self.consensus).is_some();
+        across_runs
+            .between_clusters
+            .record(view.now, self.succession.is_between_clusters(view, lacks_quorum));
         let (gathers, log) = (state.mandate.lock().gathers(), reported_log(&self.consensus));
-        let status = self.succession.status(HealingStatus { gathers, log, ..census.own.healing });
+        let status = self.succession.status(HealingStatus { gathers, log, ..view.own.healing });
         if std::mem::replace(&mut *state.status.lock(), status).is_lost != status.is_lost {
-            // It now needs to know all other nodes, or no longer does.
+            // A node that has abandoned its cluster must ping all peers, so wake the peer tasks.
             self.peers.shared.changed.send_replace(());
         }
         let outage =
-            self.peers.describe_outage(census, (&step, waits_until), &self.config, &self.consensus);
-        let has_stalled = lacks_quorum && census.now < self.catches_up_until;
+            self.peers.describe_outage(view, &step, waits_until, &self.config, &self.consensus);
+        let has_stalled = lacks_quorum && view.now < self.catches_up_until;
         let outage = outage.map(|text| if has_stalled { OWN_STALL.to_owned() } else { text });
-        // A node that leaves reports no outage, although that has not ended.
-        if !census.own.is_leaving {
-            self.outages.log(census.now, outage.as_deref());
+        // A node that is shutting down reports no outage, which must not be logged as a recovery.
+        if !view.own.is_leaving {
+            self.outages.log(view.now, outage.as_deref());
         }
         *state.outage.lock() = outage;
-        self.restart_after(&step, census)
+        self.restart_after(&step, view)
     }
 
-    /// Returns when the cluster may begin to grant, if it waits for a known time.
-    fn update_mandate(&mut self, census: &Census<'_, String>) -> Option<Timestamp> {
-        let (state, duty) = (&self.peers.shared.healing, self.duty());
+    /// Updates and publishes the mandate. Returns when a waiting cluster may begin to grant, if
+    /// known.
+    fn update_mandate(&mut self, view: &PeerView<'_, String>) -> Option<Timestamp> {
+        let (state, raft) = (&self.peers.shared.healing, self.raft_status());
         let mut mandate = state.mandate.lock();
-        mandate.update(census, duty);
-        self.consensus.mandate().follow(census.now, &mandate);
+        mandate.update(view, raft);
+        self.consensus.mandate().follow(view.now, &mandate);
         if let Some(kubernetes) = &self.config.kubernetes {
-            kubernetes.take_lease(census.own.cluster.zip(mandate.takes_lease()));
+            kubernetes.take_lease(view.own.cluster.zip(mandate.lease_write()));
         }
-        let waits_until = mandate.waits_until(census, duty);
+        let waits_until = mandate.waits_until(view, raft);
         let is_on_probation = mandate.is_on_probation() && mandate.until().is_some();
-        let probation = is_on_probation.then(|| describe_probation(census));
-        let left = waits_until.map(|until| until.saturating_since(census.now));
-        let left = is_on_probation.then(|| left.unwrap_or_else(|| census.longest_wait()));
+        let probation = is_on_probation.then(|| describe_probation(view));
+        let left = waits_until.map(|until| until.saturating_since(view.now));
+        let left = is_on_probation.then(|| left.unwrap_or_else(|| view.longest_wait()));
         self.consensus.ledger().set_standstill(left.unwrap_or_default());
-        let former = std::mem::replace(&mut *state.probation.lock(), probation);
-        if duty.leads && is_on_probation && former.is_none() && !duty.needs_lease {
+        let previous = std::mem::replace(&mut *state.probation.lock(), probation);
+        if raft.leads && is_on_probation && previous.is_none() && !raft.needs_lease {
             events::info!(
                 "this new cluster waits until no former one can be granting, which takes the \
                  records' time to live plus 11 s, and longer while a listed address does not \
@@ -316,21 +322,21 @@ impl Healer {
                  skips both"
             );
         }
-        let warning = self.doubts.log(census, mandate.until().filter(|_| duty.leads));
+        let warning = self.stop_warnings.log(view, mandate.until().filter(|_| raft.leads));
         *state.stop_warning.lock() = warning;
         waits_until
     }
 
-    fn restart_after(&self, step: &Step<String>, census: &Census<'_, String>) -> Option<Restart> {
+    fn restart_after(&self, step: &Step<String>, view: &PeerView<'_, String>) -> Option<Restart> {
         let (role, predecessor) = match step {
             Step::Stay | Step::Wait(_) => return None,
             Step::StartAsNewNode if self.config.keeps_id => return None,
             Step::StartAsNewNode => (NextRole::NewNode, Predecessor::Unknown),
             Step::StartEmpty(predecessor) => (NextRole::NewNode, predecessor.clone()),
             Step::Follow => (NextRole::Follower, Predecessor::Unknown),
-            Step::Inherit(predecessor) => (NextRole::Heir, predecessor.clone()),
+            Step::Inherit(predecessor) => (NextRole::Successor, predecessor.clone()),
         };
-        if role != NextRole::Heir {
+        if role != NextRole::Successor {
             events::warn!("this node's cluster has ended: it starts again as a new node");
         } else if self.succession.keeps_log() {
             events::warn!(
@@ -343,30 +349,30 @@ impl Healer {
                  continues with it as a new cluster"
             );
         }
-        let origin = Some(self.succession.origin_after(step, census));
+        let origin = Some(self.succession.origin_after(step, view));
         let inheritance = Inheritance { predecessor, origin, ..Inheritance::default() };
         Some(Restart { role, inheritance })
     }
 
-    /// Empty if other nodes have reported newer voters than this node's log has.
-    fn electorate(&self) -> Electorate {
+    /// The voters in this node's log. Empty if peers have reported a newer membership.
+    fn voter_sets(&self) -> VoterSets {
         let by_log = self.consensus.known_replicas().map(|(known, _)| known.at);
         let is_current = by_log >= self.peers.status().known.map(|known| known.at);
-        if is_current { self.consensus.electorate() } else { Electorate::default() }
+        if is_current { self.consensus.voter_sets() } else { VoterSets::default() }
     }
 
-    fn duty(&self) -> Duty {
+    fn raft_status(&self) -> RaftStatus {
         let (peers, ledger) = (&self.peers, self.consensus.ledger());
         let (own, replicas) = (peers.node(), peers.replicas().unwrap_or_default());
-        Duty {
+        RaftStatus {
             is_replica: replicas.role(own) != Role::Observer,
             leads: self.consensus.leads(),
             is_only_voter: replicas.voters.iter().eq([&own])
                 && replicas.learners.iter().all(|learner| peers.is_present(*learner)),
             is_new: ledger.is_new(),
             may_delay: ledger.level() >= Level::of_heal_delay(),
-            is_heir: ledger.is_just_inherited(),
-            is_untried: self.config.holds
+            is_successor: ledger.is_just_inherited(),
+            needs_probation: self.config.has_cold_start_wait
                 && LeaderClock::has_not_begun(ledger.newest_stamp().0)
                 && !self.consensus.mandate().has_ruled_out_former(),
             needs_lease: self.config.kubernetes.is_some(),

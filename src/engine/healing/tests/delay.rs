@@ -4,24 +4,24 @@ use super::*;
 
 const DELAY: Duration = Duration::from_secs(60);
 
-/// Each change of the mandate's state, and of whether it is on probation.
+/// Each change of the mandate's state or of probation.
 fn states(
-    duty: Duty,
+    raft: RaftStatus,
     predecessor: Predecessor<usize>,
     history: History<'_>,
 ) -> Vec<(u64, (MandateState, bool))> {
     let mut mandate = Mandate::new(predecessor);
-    changes_with(DELAY, 5, history, |mut census| {
-        census.own.healing = mandate.status_at(census.now, census.own.healing);
-        mandate.update(&census, duty);
+    changes_with(DELAY, 5, history, |mut view| {
+        view.own.healing = mandate.status_at(view.now, view.own.healing);
+        mandate.update(&view, raft);
         (mandate.state(), mandate.is_on_probation())
     })
 }
 
 #[test]
-fn a_mandate_outlasts_doubt_by_the_delay_unless_a_new_cluster_may_not_wait_for_it() {
-    let former_level = Duty { may_delay: false, ..LEADER };
-    let cases: &[(&str, Duty, History<'_>, Option<u64>)] = &[
+fn a_mandate_outlasts_suspicion_by_the_delay_unless_a_new_cluster_may_not_wait_for_it() {
+    let old_level = RaftStatus { may_delay: false, ..LEADER };
+    let cases: &[(&str, RaftStatus, History<'_>, Option<u64>)] = &[
         ("stale records", LEADER, &[(10, "ommmm"), (50, "omsss"), (90, "omSSS")], None),
         ("slow pods", LEADER, &[(10, "omm"), (50, "ommrrss"), (90, "ommuuuu")], None),
         ("no DNS, and a dead pod", LEADER, &[(10, "ommm"), (50, "!omms"), (90, "omms")], None),
@@ -35,10 +35,10 @@ fn a_mandate_outlasts_doubt_by_the_delay_unless_a_new_cluster_may_not_wait_for_i
         ("a node has no delay", LEADER, &[(10, "omz"), (30, "omsss")], Some(13)),
         ("that node has ended", LEADER, &[(5, "omz"), (5, "omr"), (50, "omSsss")], None),
         ("refusals are proof then", LEADER, &[(10, "omz"), (90, "omzrrrr")], None),
-        ("the level is not raised", former_level, &[(10, "omm"), (30, "omsss")], Some(13)),
+        ("the level is not raised", old_level, &[(10, "omm"), (30, "omsss")], Some(13)),
     ];
-    for (case, duty, history, ends_at) in cases {
-        let states = states(*duty, Unknown, history);
+    for (case, raft, history, ends_at) in cases {
+        let states = states(*raft, Unknown, history);
         assert_eq!(states[0], (0, (Held, false)), "{case}");
         assert_eq!(states.get(1).map(|(second, _)| *second), *ends_at, "{case}");
     }
@@ -46,18 +46,18 @@ fn a_mandate_outlasts_doubt_by_the_delay_unless_a_new_cluster_may_not_wait_for_i
 
 #[test]
 fn only_a_cluster_that_cannot_rule_out_its_predecessor_waits_out_the_delay() {
-    let founder = Duty { is_untried: true, ..FOUNDER };
+    let founder = RaftStatus { needs_probation: true, ..FOUNDER };
     let stalls: History<'_> = &[(4, "omm"), (3, "osm"), (4, "omm"), (3, "oms"), (90, "omm")];
-    let cases: &[(Duty, Predecessor<usize>, History<'_>, Option<u64>)] = &[
-        (HEIR, AccountedFor, &[(90, "omR")], Some(7)),
-        (HEIR, AccountedFor, &[(10, "omr"), (90, "omR")], Some(17)),
-        (HEIR, AccountedFor, &[(90, "omr")], Some(81)),
-        (HEIR, MayRun, &[(90, "omS")], Some(76)),
-        (HEIR, MayRun, stalls, Some(76)),
-        (HEIR, Unknown, &[(90, "omm")], Some(76)),
-        (HEIR, DeclaredDead(addresses([1, 2])), &[(40, "ors")], Some(0)),
-        // It joins the cluster that has outlasted the partition.
-        (HEIR, MayRun, &[(200, "ommv")], None),
+    let cases: &[(RaftStatus, Predecessor<usize>, History<'_>, Option<u64>)] = &[
+        (SUCCESSOR, AccountedFor, &[(90, "omR")], Some(7)),
+        (SUCCESSOR, AccountedFor, &[(10, "omr"), (90, "omR")], Some(17)),
+        (SUCCESSOR, AccountedFor, &[(90, "omr")], Some(81)),
+        (SUCCESSOR, MayRun, &[(90, "omS")], Some(76)),
+        (SUCCESSOR, MayRun, stalls, Some(76)),
+        (SUCCESSOR, Unknown, &[(90, "omm")], Some(76)),
+        (SUCCESSOR, DeclaredDead(addresses([1, 2])), &[(40, "ors")], Some(0)),
+        // The successor yields to the cluster that has survived the partition.
+        (SUCCESSOR, MayRun, &[(200, "ommv")], None),
         (founder, Unknown, &[(90, "omm")], Some(16)),
         (founder, Unknown, stalls, Some(16)),
         (founder, Unknown, &[(12, "ommr"), (90, "ommu")], Some(16)),
@@ -68,13 +68,13 @@ fn only_a_cluster_that_cannot_rule_out_its_predecessor_waits_out_the_delay() {
         // All nodes have restarted with their data.
         (LEADER, Unknown, &[(90, "omr")], Some(0)),
         (LEADER, Unknown, &[(90, "omrrr")], None),
-        // It has started during doubt.
+        // The follower has started while most peers are suspected.
         (FOLLOWER, Unknown, &[(40, "ohsss")], Some(0)),
     ];
-    for (duty, predecessor, history, grants_at) in cases {
-        let states = states(*duty, predecessor.clone(), history);
+    for (raft, predecessor, history, grants_at) in cases {
+        let states = states(*raft, predecessor.clone(), history);
         let first = states.iter().find(|(_, state)| *state == (Held, false)).map(|it| it.0);
-        assert_eq!(first, *grants_at, "{duty:?}, {predecessor:?}, {history:?}");
+        assert_eq!(first, *grants_at, "{raft:?}, {predecessor:?}, {history:?}");
     }
 }
 
@@ -92,13 +92,13 @@ fn a_lapse_ends_when_the_slow_pods_answer() {
 
 #[test]
 fn a_cluster_knows_when_its_wait_ends() {
-    for (duty, history, second) in
-        [(HEIR, "omm", Some(76)), (HEIR, "omms", Some(81)), (HEIR, "omss", None)]
+    for (raft, history, second) in
+        [(SUCCESSOR, "omm", Some(76)), (SUCCESSOR, "omms", Some(81)), (SUCCESSOR, "omss", None)]
     {
         let mut mandate = Mandate::new(MayRun);
-        let ends = changes_with(DELAY, 5, &[(30, history)], |census| {
-            mandate.update(&census, duty);
-            mandate.waits_until(&census, duty)
+        let ends = changes_with(DELAY, 5, &[(30, history)], |view| {
+            mandate.update(&view, raft);
+            mandate.waits_until(&view, raft)
         });
         let end = second.map(|second| Timestamp::ZERO + Duration::from_secs(second));
         assert_eq!(ends, [(0, end)], "{history}");

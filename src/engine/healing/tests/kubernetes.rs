@@ -10,16 +10,16 @@ use super::*;
 const DELAY: Duration = Duration::from_secs(60);
 const OTHER: ClusterId = ClusterId(2);
 
-const EMPTY: Duty = Duty { is_untried: true, needs_lease: true, ..FOUNDER };
-const INHERITS: Duty = Duty { needs_lease: true, ..HEIR };
-const LEADS: Duty = Duty { needs_lease: true, ..LEADER };
-const FOLLOWS: Duty = Duty { needs_lease: true, ..FOLLOWER };
+const EMPTY: RaftStatus = RaftStatus { needs_probation: true, needs_lease: true, ..FOUNDER };
+const INHERITS: RaftStatus = RaftStatus { needs_lease: true, ..SUCCESSOR };
+const LEADS: RaftStatus = RaftStatus { needs_lease: true, ..LEADER };
+const FOLLOWS: RaftStatus = RaftStatus { needs_lease: true, ..FOLLOWER };
 
-/// Like [`changes`]. `ttl` is that of the nodes which find their peers by DNS.
+/// Like [`changes`], with Kubernetes. `ttl` applies to the peers that use DNS.
 fn watched<T: PartialEq>(
     ttl: u64,
     history: History<'_>,
-    mut decide: impl FnMut(Census<'_, usize>) -> T,
+    mut decide: impl FnMut(PeerView<'_, usize>) -> T,
 ) -> Vec<(u64, T)> {
     let phases = history.iter().map(|(seconds, phase)| (*seconds, phase.split_once(' ').unwrap()));
     let plain = |pods: &str| pods.replace('w', "r").replace('Y', "S");
@@ -27,7 +27,7 @@ fn watched<T: PartialEq>(
     let pings: Vec<_> = pings.iter().map(|(seconds, pods)| (*seconds, pods.as_str())).collect();
     let mut steps = phases.flat_map(|(seconds, phase)| (0..seconds * 2).map(move |_| phase));
     let mut ended = BTreeMap::new();
-    changes_with(DELAY, ttl, &pings, |census| {
+    changes_with(DELAY, ttl, &pings, |view| {
         let (lease, pods) = steps.next().unwrap();
         let version = LeaseVersion {
             transitions: lease.ends_with('+').into(),
@@ -42,9 +42,9 @@ fn watched<T: PartialEq>(
         };
         let with = |letter| pods.trim_start_matches('!').match_indices(letter).map(|it| it.0);
         for address in with('Y') {
-            ended.entry(address).or_insert(census.now);
+            ended.entry(address).or_insert(view.now);
         }
-        let roster = Some(Roster {
+        let pod_view = Some(PodView {
             lease,
             version,
             ended: ended.clone(),
@@ -52,34 +52,45 @@ fn watched<T: PartialEq>(
             restarting: addresses([]),
             pods: pods.len(),
         });
-        let records = census.records.map(|records| Records { roster, ..records.clone() });
-        decide(Census { records: records.as_ref(), ..census })
+        let records = view.records.map(|records| Records { pod_view, ..records.clone() });
+        decide(PeerView { records: records.as_ref(), ..view })
     })
 }
 
 /// Each change of what `read` finds in the mandate.
 fn mandates<T: PartialEq>(
-    (duty, predecessor, ttl): (Duty, Predecessor<usize>, u64),
+    raft: RaftStatus,
+    predecessor: Predecessor<usize>,
+    ttl: u64,
     history: History<'_>,
     read: impl Fn(&Mandate<usize>) -> T,
 ) -> Vec<(u64, T)> {
     let mut mandate = Mandate::new(predecessor);
-    watched(ttl, history, |mut census| {
-        census.own.healing = mandate.status_at(census.now, census.own.healing);
-        census.own.healing.log = census.own.healing.log.filter(|_| !duty.is_untried);
-        mandate.update(&census, duty);
+    watched(ttl, history, |mut view| {
+        view.own.healing = mandate.status_at(view.now, view.own.healing);
+        view.own.healing.log = view.own.healing.log.filter(|_| !raft.needs_probation);
+        mandate.update(&view, raft);
         read(&mandate)
     })
 }
 
-/// When the node first asks for the Lease, and whether it has not waited.
-fn taking(node: (Duty, Predecessor<usize>, u64), history: History<'_>) -> Option<(u64, bool)> {
-    let takings = mandates(node, history, Mandate::takes_lease);
-    takings.into_iter().find_map(|(second, taking)| Some((second, taking?.is_at_once)))
+/// When the node first requests a write to the Lease, and whether the node has skipped the wait.
+fn first_write(
+    raft: RaftStatus,
+    predecessor: Predecessor<usize>,
+    ttl: u64,
+    history: History<'_>,
+) -> Option<(u64, bool)> {
+    let writes = mandates(raft, predecessor, ttl, history, Mandate::lease_write);
+    writes.into_iter().find_map(|(second, lease_write)| Some((second, lease_write?.skips_wait)))
 }
 
-fn witnessed<const N: usize>(rest: [usize; N]) -> Predecessor<usize> {
-    Predecessor::Witnessed { cluster: OTHER, rest: addresses(rest), bound: addresses([2]) }
+fn tracked<const N: usize>(remaining: [usize; N]) -> Predecessor<usize> {
+    Predecessor::PodsTracked {
+        cluster: OTHER,
+        remaining: addresses(remaining),
+        bound: addresses([2]),
+    }
 }
 
 /// Reports all rows whose result is not the expected one.
@@ -107,42 +118,44 @@ fn an_empty_cluster_takes_the_lease_at_once_only_if_nothing_hints_at_another() {
         ("the Lease was deleted", &[(3, "other omm"), (90, "- omm")], at(11)),
         ("the API is down", &[(1, "- oms"), (9, "- !oms"), (90, "- !omm")], None),
     ];
-    assert_rows(cases.into_iter().map(|it| (it.0, taking((EMPTY, Unknown, 0), it.1), it.2)));
-    assert_eq!(taking((EMPTY, MayRun, 0), &[(90, "- omm")]), at(71));
-    assert_eq!(taking((EMPTY, MayRun, 0), &[(90, "(other) omm")]), at_once(0));
+    assert_rows(cases.into_iter().map(|(case, history, expected)| {
+        (case, first_write(EMPTY, Unknown, 0, history), expected)
+    }));
+    assert_eq!(first_write(EMPTY, MayRun, 0, &[(90, "- omm")]), at(71));
+    assert_eq!(first_write(EMPTY, MayRun, 0, &[(90, "(other) omm")]), at_once(0));
 }
 
 #[test]
 fn a_released_lease_says_nothing_about_a_later_cluster_that_found_its_peers_by_dns() {
     let mut mandate = Mandate::new(Unknown);
-    let takings = watched(0, &[(3, "- ommf"), (30, "- ommY")], |mut census| {
-        let mut records = census.records.unwrap().clone();
-        records.roster.as_mut().unwrap().lease = Lease::Released(ClusterId(3));
-        census.own.healing.log = None;
-        mandate.update(&Census { records: Some(&records), ..census }, EMPTY);
-        mandate.takes_lease().map(|taking| taking.is_at_once)
+    let writes = watched(0, &[(3, "- ommf"), (30, "- ommY")], |mut view| {
+        let mut records = view.records.unwrap().clone();
+        records.pod_view.as_mut().unwrap().lease = Lease::Released(ClusterId(3));
+        view.own.healing.log = None;
+        mandate.update(&PeerView { records: Some(&records), ..view }, EMPTY);
+        mandate.lease_write().map(|lease_write| lease_write.skips_wait)
     });
-    assert_eq!(takings[1..], [(14, Some(false))]);
+    assert_eq!(writes[1..], [(14, Some(false))]);
 }
 
 #[test]
-fn an_heir_takes_the_lease_without_a_wait_only_if_it_has_seen_each_pod_end() {
+fn a_successor_takes_the_lease_without_a_wait_only_if_it_has_seen_each_pod_end() {
     let hands_over: History<'_> =
         &[(5, "other oms"), (1, "other omY"), (5, "other omYs"), (90, "other omYS")];
     let cases: [(&str, _, History<'_>, _); 10] = [
-        ("all have ended", witnessed([]), &[(90, "other omY")], Some(0)),
-        ("a new pod is starting", witnessed([3]), &[(90, "other om.w")], Some(0)),
-        ("an old one restarts", witnessed([2]), &[(90, "other omw")], Some(71)),
-        ("the last one ends", witnessed([2]), &[(5, "other oms"), (90, "other omY")], Some(7)),
-        ("it has handed over", witnessed([2]), hands_over, Some(71)),
-        ("it was deleted by force", witnessed([2]), &[(90, "other omS")], Some(71)),
-        ("the Lease was deleted", witnessed([]), &[(90, "- omY")], Some(7)),
+        ("all have ended", tracked([]), &[(90, "other omY")], Some(0)),
+        ("a new pod is starting", tracked([3]), &[(90, "other om.w")], Some(0)),
+        ("an old one restarts", tracked([2]), &[(90, "other omw")], Some(71)),
+        ("the last one ends", tracked([2]), &[(5, "other oms"), (90, "other omY")], Some(7)),
+        ("it has handed over", tracked([2]), hands_over, Some(71)),
+        ("it was deleted by force", tracked([2]), &[(90, "other omS")], Some(71)),
+        ("the Lease was deleted", tracked([]), &[(90, "- omY")], Some(7)),
         ("the node was cut off", MayRun, &[(90, "other omY")], Some(71)),
         ("another cluster takes it", MayRun, &[(30, "- omm"), (90, "other omm")], Some(101)),
         ("the API is down", MayRun, &[(30, "other omm"), (90, "other !omm")], None),
     ];
     assert_rows(cases.into_iter().map(|(case, predecessor, history, second)| {
-        (case, taking((INHERITS, predecessor, 0), history).map(|it| it.0), second)
+        (case, first_write(INHERITS, predecessor, 0, history).map(|it| it.0), second)
     }));
 }
 
@@ -157,27 +170,27 @@ fn a_cluster_that_grants_takes_the_lease_unless_its_holder_may_run() {
         ("it has restarted", LEADS, Unknown, &[(9, "(own) omm")], Some(0)),
         ("an operator has chosen it", LEADS, dead(), &[(9, "other oms")], Some(0)),
     ];
-    assert_rows(cases.into_iter().map(|(case, duty, predecessor, history, second)| {
-        // It has acquired the mandate before its first entry.
+    assert_rows(cases.into_iter().map(|(case, raft, predecessor, history, second)| {
+        // A forced cluster acquires the mandate before committing the first entry.
         let mut mandate = Mandate::new(predecessor.clone());
         if predecessor == dead() {
-            watched(0, &[(1, "other oms")], |census| mandate.update(&census, INHERITS));
+            watched(0, &[(1, "other oms")], |view| mandate.update(&view, INHERITS));
         }
-        let takings = watched(0, history, |census| {
-            mandate.update(&census, duty);
-            mandate.takes_lease().is_some()
+        let writes = watched(0, history, |view| {
+            mandate.update(&view, raft);
+            mandate.lease_write().is_some()
         });
-        (case, takings.into_iter().find(|it| it.1).map(|it| it.0), second)
+        (case, writes.into_iter().find(|it| it.1).map(|it| it.0), second)
     }));
 }
 
 #[test]
 fn a_cluster_grants_only_while_the_lease_names_no_other() {
     let late: History<'_> = &[(1, "other omm"), (20, "other !omm"), (9, "own !omm")];
-    let cases: [(&str, Duty, History<'_>, &[u64]); 12] = [
-        ("an heir", INHERITS, &[(80, "other omm"), (9, "own omm")], &[80]),
+    let cases: [(&str, RaftStatus, History<'_>, &[u64]); 12] = [
+        ("a successor", INHERITS, &[(80, "other omm"), (9, "own omm")], &[80]),
         ("an empty cluster", EMPTY, &[(30, "- omm"), (9, "own omm")], &[30]),
-        ("an heir reads its write late", INHERITS, late, &[]),
+        ("a successor reads its write late", INHERITS, late, &[]),
         ("an empty cluster does", EMPTY, late, &[]),
         ("the other half has lost the race", EMPTY, &[(1, "- omww"), (90, "own ompp")], &[1]),
         ("a restart", LEADS, &[(9, "own omm")], &[0]),
@@ -188,10 +201,10 @@ fn a_cluster_grants_only_while_the_lease_names_no_other() {
         ("it is released", LEADS, &[(5, "own ohm"), (9, "(own) ohm")], &[0, 5]),
         ("and taken back", LEADS, &[(5, "own omm"), (2, "(own) omm"), (9, "own omm")], &[0, 5, 7]),
     ];
-    // The seconds at which it begins and ceases to grant.
-    assert_rows(cases.into_iter().map(|(case, duty, history, seconds)| {
+    // Each row expects the seconds at which the cluster starts and stops granting.
+    assert_rows(cases.into_iter().map(|(case, raft, history, seconds)| {
         let grants = |it: &Mandate<usize>| it.state() == Held && !it.is_on_probation();
-        let changes = mandates((duty, Unknown, 0), history, grants).into_iter();
+        let changes = mandates(raft, Unknown, 0, history, grants).into_iter();
         (case, changes.skip_while(|it| !it.1).map(|it| it.0).collect(), seconds.to_vec())
     }));
 }
@@ -199,8 +212,8 @@ fn a_cluster_grants_only_while_the_lease_names_no_other() {
 #[test]
 fn a_replaced_cluster_gets_no_mandate_while_its_log_is_not_applied() {
     let mut mandate = Mandate::new(Unknown);
-    let states = watched(0, &[(9, "other omm")], |census| {
-        mandate.update(&census, if census.now == Timestamp::ZERO { EMPTY } else { LEADS });
+    let states = watched(0, &[(9, "other omm")], |view| {
+        mandate.update(&view, if view.now == Timestamp::ZERO { EMPTY } else { LEADS });
         mandate.state()
     });
     assert_eq!(states, [(0, Awaited), (0, Lapsed)]);
@@ -208,14 +221,14 @@ fn a_replaced_cluster_gets_no_mandate_while_its_log_is_not_applied() {
 
 #[test]
 fn the_time_to_live_of_other_nodes_lengthens_waits_but_no_mandate() {
-    assert_eq!(taking((INHERITS, MayRun, 30), &[(200, "other ommss")]), Some((131, false)));
+    assert_eq!(first_write(INHERITS, MayRun, 30, &[(200, "other ommss")]), Some((131, false)));
     let history: History<'_> = &[(10, "own omm"), (1, "own oee"), (200, "own oss")];
-    let states = |ttl| mandates((LEADS, Unknown, ttl), history, Mandate::state);
+    let states = |ttl| mandates(LEADS, Unknown, ttl, history, Mandate::state);
     assert_eq!([states(0), states(30)], [[(0, Held), (75, Lapsed)]; 2]);
 }
 
 #[test]
-fn a_node_has_witnessed_the_end_of_its_cluster_if_no_pod_was_out_of_sight() {
+fn a_node_has_tracked_the_end_of_its_cluster_if_no_pod_was_out_of_sight() {
     let granted = (5, "own ohm");
     let cases: [(&str, History<'_>, Option<&[usize]>); 8] = [
         ("both have ended", &[granted, (9, "own oYYu")], Some(&[])),
@@ -231,17 +244,19 @@ fn a_node_has_witnessed_the_end_of_its_cluster_if_no_pod_was_out_of_sight() {
         ("that was long ago", &[granted, (20, "own oSSss"), (9, "own oSSuu")], None),
         ("the API was down", &[granted, (20, "own !oss"), (9, "own oYYu")], None),
     ];
-    // Where nodes may remain, if it has.
-    assert_rows(cases.into_iter().map(|(case, history, rest)| {
+    // Each row expects the addresses at which old nodes may remain, if all pods were tracked.
+    assert_rows(cases.into_iter().map(|(case, history, remaining)| {
         let mut succession = succession(Origin::New);
-        let steps = watched(0, history, |census| next(&mut succession, census));
-        let witnessed = steps.into_iter().find_map(|(_, step)| match step {
-            Step::Inherit(Predecessor::Witnessed { rest, .. }) => Some(Some(Vec::from_iter(rest))),
+        let steps = watched(0, history, |view| next(&mut succession, view));
+        let tracked = steps.into_iter().find_map(|(_, step)| match step {
+            Step::Inherit(Predecessor::PodsTracked { remaining, .. }) => {
+                Some(Some(Vec::from_iter(remaining)))
+            }
             Step::Inherit(_) => Some(None),
             Step::Stay | Step::Wait(_) | Step::StartAsNewNode => None,
             Step::StartEmpty(_) | Step::Follow => None,
         });
-        (case, witnessed, Some(rest.map(<[_]>::to_vec)))
+        (case, tracked, Some(remaining.map(<[_]>::to_vec)))
     }));
 }
 
@@ -258,7 +273,7 @@ fn a_node_founds_a_cluster_at_once_only_if_no_other_can_exist() {
     ];
     assert_rows(cases.into_iter().map(|(name, history, expected)| {
         let mut candidacy = Candidacy::default();
-        let claims = watched(0, history, |census| candidacy.claim(&census).is_some());
+        let claims = watched(0, history, |view| candidacy.claim(&view).is_some());
         (name, claims.into_iter().find_map(|(second, may)| may.then_some(second)), expected)
     }));
 }
@@ -273,7 +288,7 @@ fn a_lapsed_holder_resumes_only_after_its_fence() {
     ];
     assert_rows(cases.into_iter().map(|(name, ttl, last, expected)| {
         let history = [(2, "own ommm"), (100, "own !omms"), (3, "own omms"), (2, last)];
-        let held = mandates((LEADS, Unknown, ttl), &history, |it| it.until().is_some());
+        let held = mandates(LEADS, Unknown, ttl, &history, |it| it.until().is_some());
         (name, held.last().unwrap().1, expected)
     }));
 }
@@ -281,5 +296,5 @@ fn a_lapsed_holder_resumes_only_after_its_fence() {
 #[test]
 fn a_fence_makes_the_wait_of_a_successor_begin_again() {
     let history = [(30, "other oms"), (200, "other+ oms")];
-    assert_eq!(taking((INHERITS, MayRun, 0), &history), Some((30 + 71, false)));
+    assert_eq!(first_write(INHERITS, MayRun, 0, &history), Some((30 + 71, false)));
 }

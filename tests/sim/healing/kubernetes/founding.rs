@@ -5,7 +5,7 @@ use std::num::NonZeroUsize;
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
-use turnstile_engine::healing::{Census, DEFAULT_DELAY};
+use turnstile_engine::healing::{DEFAULT_DELAY, ExpectedLease, PeerView};
 use turnstile_engine::membership::HAND_OVER_TIMEOUT;
 
 use super::Source;
@@ -14,14 +14,14 @@ use crate::sim::clock::{SECOND, nanos};
 use crate::sim::healing::fleet::Fleet;
 
 impl Fleet {
-    fn census(&self, address: usize) -> Census<'_, usize> {
+    fn peer_view(&self, address: usize) -> PeerView<'_, usize> {
         let (node, own) = (self.node(address), self.report(address));
         let (now, records) = (node.clock.at(self.now), node.records.as_ref());
-        Census { now, own, records, contacts: &node.contacts }
+        PeerView { now, own, records, contacts: &node.contacts }
     }
 
     pub fn founders_needed(&self, address: usize) -> usize {
-        self.census(address).founders_needed(self.expect).get()
+        self.peer_view(address).founders_needed(self.expect).get()
     }
 
     /// Claims the founding in the Lease, if the node needs that. The answer may be lost.
@@ -30,9 +30,10 @@ impl Fleet {
             return true;
         }
         let (mut candidacy, current) = (self.node(address).candidacy, self.api.current);
-        let read = candidacy.claim(&self.census(address));
+        let read = candidacy.claim(&self.peer_view(address));
         self.node_mut(address).candidacy = candidacy;
-        if read != Some((current.lease, current.fields)) || !self.reaches_api(address) {
+        let expected = ExpectedLease { lease: current.lease, version: current.fields };
+        if read != Some(expected) || !self.reaches_api(address) {
             return false;
         }
         self.api.current.fields.founder = Some(self.pods[address].storage.id);

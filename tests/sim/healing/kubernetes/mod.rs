@@ -11,7 +11,7 @@ mod view;
 
 use rand::RngExt as _;
 use turnstile_engine::grant::ClusterId;
-use turnstile_engine::healing::{Lease, LeaseVersion, Taking};
+use turnstile_engine::healing::{Lease, LeaseVersion, LeaseWrite};
 
 use self::checkpoint::Checkpoint;
 pub use self::view::View;
@@ -90,7 +90,7 @@ struct Write {
     lease: Lease,
     /// `None` without compare-and-swap.
     instead_of: Option<Reading>,
-    is_at_once: bool,
+    skips_wait: bool,
     has_met_dns: bool,
 }
 
@@ -216,7 +216,7 @@ impl Fleet {
     }
 
     /// Sends a write in place of what the node has read. `taking` is `None` for a release.
-    fn write_lease(&mut self, from: usize, lease: Lease, taking: Option<Taking>) {
+    fn write_lease(&mut self, from: usize, lease: Lease, lease_write: Option<LeaseWrite>) {
         let (now, lag) = (self.now, self.lag_of_api());
         let View { reading, has_met_dns, .. } = *self.view(from);
         let write = lag.filter(|_| self.reaches_api(from)).map(|lag| Write {
@@ -224,8 +224,8 @@ impl Fleet {
             sent_at: now,
             lands_at: now + lag,
             lease,
-            instead_of: reading.filter(|_| taking.is_none_or(|it| it.instead_of.is_some())),
-            is_at_once: taking.is_some_and(|it| it.is_at_once),
+            instead_of: reading.filter(|_| lease_write.is_none_or(|it| it.instead_of.is_some())),
+            skips_wait: lease_write.is_some_and(|it| it.skips_wait),
             has_met_dns,
         });
         self.api.writes.extend(write);
@@ -247,9 +247,9 @@ impl Fleet {
             read == former || (read.lease == Lease::Unused && former.lease == Lease::Unused)
         };
         if write.instead_of.is_none_or(is_unchanged) {
-            self.tell(format!("pod {from} writes {lease:?}, at once: {}", write.is_at_once));
+            self.tell(format!("pod {from} writes {lease:?}, at once: {}", write.skips_wait));
             self.api.set(lease);
-            self.api.current.follows = write.is_at_once.then_some(former.lease);
+            self.api.current.follows = write.skips_wait.then_some(former.lease);
             self.judge_write(write, former.lease);
         } else if former.lease.cluster() != lease.cluster() {
             self.coverage.count(Event::RaceLost);
@@ -274,7 +274,7 @@ impl Fleet {
             self.api.pods.listed.has(address) && !self.is_rejected(write.from, address)
         };
         let is_hidden = last.is_none_or(|last| !self.members(last).iter().any(is_in_sight));
-        if !write.is_at_once || !former.is_vacant() || !is_hidden {
+        if !write.skips_wait || !former.is_vacant() || !is_hidden {
             return;
         }
         let is_unnamed = last.is_some() && last != former.cluster().map(index);

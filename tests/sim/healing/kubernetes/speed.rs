@@ -148,7 +148,7 @@ fn two_voters_in_a_crash_loop_are_replaced_within_15_seconds() {
 }
 
 #[test]
-fn an_heir_waits_for_voters_that_were_cut_off_with_stale_records_from_dns() {
+fn a_successor_waits_for_voters_that_were_cut_off_with_stale_records_from_dns() {
     let ttl = 30 * SECOND;
     let mut fleet = Fleet::with(StdRng::seed_from_u64(1), 3, ttl, 8 * SECOND);
     fleet.deploy_with(Source::Dns);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use turnstile_engine::grant::ClusterId;
-use turnstile_engine::healing::{Lease, MAX_TTL, Records, Roster};
+use turnstile_engine::healing::{Lease, MAX_TTL, PodView, Records};
 use turnstile_engine::time::Timestamp;
 
 use super::{PodList, Reading};
@@ -67,12 +67,12 @@ impl View {
         }
     }
 
-    fn roster(&self) -> Option<Roster<usize>> {
+    fn pod_view(&self) -> Option<PodView<usize>> {
         let (ended, unready) = (self.ended.clone(), self.pods.unready.iter().collect());
         let Reading { lease, fields: version, .. } = self.reading?;
         let PodList { listed, restarting, pending, .. } = self.pods;
         let pods = (listed.0 | restarting.0 | pending.0).count_ones() as usize;
-        Some(Roster {
+        Some(PodView {
             lease,
             version,
             ended,
@@ -120,7 +120,7 @@ impl Fleet {
             }
             records => {
                 let addresses = view.pods.listed.iter().collect();
-                *records = Some(Records { addresses, asked_at, ttl, roster: view.roster() });
+                *records = Some(Records { addresses, asked_at, ttl, pod_view: view.pod_view() });
             }
         }
     }
@@ -129,7 +129,7 @@ impl Fleet {
     pub fn take_lease(&mut self, address: usize) {
         let (now, cluster) = (self.now, self.pods[address].storage.cluster);
         let node = self.node_mut(address);
-        let (Some(taking), Some(view)) = (node.mandate.takes_lease(), &mut node.view) else {
+        let (Some(lease_write), Some(view)) = (node.mandate.lease_write(), &mut node.view) else {
             return;
         };
         if view.wrote_at.is_none_or(|at| at + WRITE_TIMEOUT <= now) {
@@ -137,7 +137,7 @@ impl Fleet {
             self.write_lease(
                 address,
                 Lease::Held(ClusterId(cluster.unwrap() as u128)),
-                Some(taking),
+                Some(lease_write),
             );
         }
     }

@@ -1,4 +1,4 @@
-//! Collects the records of the peers' names, and the answers of the nodes there.
+//! Builds the engine's [`PeerView`] from lookups, Kubernetes and the answers to pings.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -7,19 +7,22 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use crate::discovery::Listing;
-use crate::engine::grant::{ClusterId, NodeId};
-use crate::engine::healing::{Answer, Census, Contact, MAX_TTL, RECENT, Records, Report};
+use crate::engine::grant::ClusterId;
+use crate::engine::healing::{
+    Answer, Contact, MAX_ANSWER_AGE, MAX_TTL, PeerView, Records, Report, Rival,
+};
 use crate::engine::time::Timestamp;
 use crate::peers::Peers;
 
-/// How long an heir may be silent while it converts its log.
-const HEIR_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long a successor may be silent while converting its log. The timeout is generous, because
+/// founding an empty cluster too early could lose the ledger.
+const SUCCESSOR_TIMEOUT: Duration = Duration::from_secs(60);
 
 impl Peers {
     /// Calls `read` with what this node knows now.
-    pub(in crate::peers) fn with_census<T>(
+    pub(in crate::peers) fn with_peer_view<T>(
         &self,
-        read: impl FnOnce(&Census<'_, String>) -> T,
+        read: impl FnOnce(&PeerView<'_, String>) -> T,
     ) -> T {
         let (identity, status) = (&self.shared.identity, self.status());
         let own = Report {
@@ -33,7 +36,7 @@ impl Peers {
         let contacts: BTreeMap<String, Contact> =
             links.iter().map(|link| (link.address().to_owned(), link.contact())).collect();
         let records = self.shared.healing.records.lock().clone();
-        read(&Census {
+        read(&PeerView {
             now: self.clock().now(),
             own,
             records: records.as_deref(),
@@ -41,7 +44,8 @@ impl Peers {
         })
     }
 
-    /// Records the result of a lookup that began at `asked_at`. A failed one changes no records.
+    /// Records the result of a lookup that began at `asked_at`. After a failure, the old records
+    /// stay.
     pub(in crate::peers) fn record_lookup(
         &self,
         asked_at: Timestamp,
@@ -52,27 +56,27 @@ impl Peers {
         let Ok(Listing { addresses, ttl }) = listing else { return };
         let addresses = self.of_one_family(addresses);
         let mut records = state.records.lock();
-        // A cache returns what is left of the time to live.
-        let ttl = records.as_ref().map_or(ttl, |former| former.ttl.max(ttl));
-        *records = Some(Arc::new(Records { addresses, asked_at, ttl, roster: None }));
+        // A cache returns only the remaining TTL, so keep the longest TTL seen.
+        let ttl = records.as_ref().map_or(ttl, |previous| previous.ttl.max(ttl));
+        *records = Some(Arc::new(Records { addresses, asked_at, ttl, pod_view: None }));
     }
 
-    /// Records what Kubernetes has told, and why it has not answered since.
+    /// Stores the records from Kubernetes, and the error if the API server has failed since.
     pub(in crate::peers) fn record_pods(
         &self,
         records: Option<Records<String>>,
         error: Option<String>,
     ) {
         let state = &self.shared.healing;
-        // During a move from DNS, a former cluster may go on by records of any age.
+        // During a migration from DNS, a previous cluster may be renewing with stale records.
         let has_met_dns = state.has_met_dns.get().is_some_and(|it| it.load(Ordering::Acquire));
         let ttl = if has_met_dns { MAX_TTL } else { Duration::ZERO };
         let records = records.map(|records| Arc::new(Records { ttl, ..records }));
         *state.lookup_error.lock() = error;
-        let former = std::mem::replace(&mut *state.records.lock(), records.clone());
-        let lease = |records: Option<Arc<Records<String>>>| Some(records?.roster.as_ref()?.lease);
-        if lease(former) != lease(records) {
-            // A mandate may begin or end with it.
+        let previous = std::mem::replace(&mut *state.records.lock(), records.clone());
+        let lease = |records: Option<Arc<Records<String>>>| Some(records?.pod_view.as_ref()?.lease);
+        if lease(previous) != lease(records) {
+            // Wake the healing task, because a change of the Lease can begin or end a mandate.
             self.shared.changed.send_replace(());
         }
     }
@@ -82,9 +86,11 @@ impl Peers {
         self.shared.healing.has_met_dns.get().is_some()
     }
 
-    /// Records that a node has answered whose records come from DNS.
+    /// Records that a peer which uses DNS has answered.
     pub(in crate::peers) fn record_node_with_dns(&self) {
-        self.shared.healing.has_met_dns.get().inspect(|it| it.store(true, Ordering::Release));
+        if let Some(has_met_dns) = self.shared.healing.has_met_dns.get() {
+            has_met_dns.store(true, Ordering::Release);
+        }
     }
 
     /// The addresses of the last records.
@@ -93,14 +99,15 @@ impl Peers {
         records.as_ref().map(|records| records.addresses.clone()).unwrap_or_default()
     }
 
-    /// How far the records may be behind. `None` if there are none.
+    /// How stale the records may be. `None` if no lookup has succeeded.
     pub(in crate::peers) fn records_ttl(&self) -> Option<Duration> {
         self.shared.healing.records.lock().as_ref().map(|records| records.ttl.min(MAX_TTL))
     }
 
-    /// A peer that grants in another cluster while this node's cluster grants, with that cluster.
-    pub(in crate::peers) fn rival(&self) -> Option<(NodeId, ClusterId)> {
-        self.with_census(|census| census.rival()).filter(|_| self.has_working_cluster())
+    /// Detects split brain: returns a peer that grants in another cluster while this cluster
+    /// grants.
+    pub(in crate::peers) fn rival(&self) -> Option<Rival> {
+        self.with_peer_view(|view| view.rival()).filter(|_| self.has_working_cluster())
     }
 
     /// A pod may have an address of each family, and must count once. IPv4 is used, unless this
@@ -116,18 +123,21 @@ impl Peers {
         if is_v6 { v6 } else { v4 }
     }
 
-    /// The clusters that are about to get their mandate, and need more nodes for it.
+    /// The clusters that are collecting nodes in order to acquire a mandate.
     pub(in crate::peers) fn gathering_clusters(&self) -> BTreeSet<ClusterId> {
         let (now, links) = (self.clock().now(), self.links());
         let answers = links.iter().filter_map(|link| link.contact().answer);
         answers
-            .filter(|answer| now < answer.asked_at + RECENT && answer.report.healing.gathers)
+            .filter(|answer| {
+                now < answer.asked_at + MAX_ANSWER_AGE && answer.report.healing.gathers
+            })
             .filter_map(|answer| answer.report.cluster)
             .collect()
     }
 
-    /// Whether a node may be about to return as an heir. A new cluster would lack its ledger.
-    pub(in crate::peers) fn expects_heir(&self) -> bool {
+    /// Whether a node may be about to return as a successor. An empty cluster that was founded now
+    /// would lack the successor's ledger.
+    pub(in crate::peers) fn expects_successor(&self) -> bool {
         let now = self.clock().now();
         self.healing_status().keeps_log
             || self.links().iter().any(|link| {
@@ -140,7 +150,7 @@ impl Peers {
                     report.healing.heals && report.healing.is_lost && report.healing.log.is_some();
                 (was_candidate || report.healing.keeps_log)
                     && refused_at < Some(asked_at)
-                    && now < asked_at + HEIR_TIMEOUT
+                    && now < asked_at + SUCCESSOR_TIMEOUT
             })
     }
 }

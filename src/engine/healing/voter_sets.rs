@@ -1,16 +1,16 @@
-//! Whether a cluster without a leader is only slow, so that an election will resume it.
+//! Distinguishes a slow election from a lost quorum, so that a slow cluster is not replaced.
 
 use std::collections::BTreeSet;
 
-use super::{Census, MandateState, Report};
+use super::{MandateState, PeerView, Report};
 use crate::grant::NodeId;
 
-/// The voters by the newest membership in a node's log: one set, or two during a joint consensus.
-/// A node without a log has none.
+/// The voters of the newest membership in a node's log: one set, or two sets during joint
+/// consensus. A node without a log has no set.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-pub struct Electorate(pub Vec<BTreeSet<NodeId>>);
+pub struct VoterSets(pub Vec<BTreeSet<NodeId>>);
 
-impl Electorate {
+impl VoterSets {
     pub(super) fn voters(&self) -> impl Iterator<Item = NodeId> {
         self.0.iter().flatten().copied()
     }
@@ -19,9 +19,9 @@ impl Electorate {
     ///
     /// The logs are compared as in a Raft election. A node with a shorter log may count voters that
     /// the cluster has replaced, and would prevent healing for ever.
-    pub(super) fn can_elect<A: Ord>(&self, census: &Census<'_, A>) -> bool {
-        let own = census.own;
-        let members = || census.others().chain([own]).filter(|report| census.is_member(report));
+    pub(super) fn can_elect<A: Ord>(&self, view: &PeerView<'_, A>) -> bool {
+        let own = view.own;
+        let members = || view.others().chain([own]).filter(|report| view.is_member(report));
         let would_vote = |voter: &&NodeId| {
             members().any(|Report { incarnation, healing, .. }| {
                 incarnation.node == **voter
@@ -30,7 +30,7 @@ impl Electorate {
             })
         };
         let can_acquire_mandate = || {
-            census.in_doubt().next().is_none()
+            view.suspected().next().is_none()
                 && members().all(|member| member.healing.mandate != MandateState::Lapsed)
         };
         own.healing.heals

@@ -1,14 +1,19 @@
-//! What one node knows about the listed addresses and the nodes there.
+//! Healing's failure detector: one node's view of the listed addresses and of the peers there.
+//!
+//! The question is whether an address may count towards another cluster's majority. An address is
+//! *cleared* while a recent ping rules that out, and *suspected* otherwise. So a silent peer is
+//! never assumed to be dead.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::{MARGIN, MAX_TTL, MandateState, RECENT, RECORDS_LAST, Roster, STALL};
+use super::{MARGIN, MAX_ANSWER_AGE, MAX_STALL, MAX_TTL, MandateState, PodView, RECORDS_VALIDITY};
 use crate::grant::{ClusterId, Incarnation, NodeId};
 use crate::time::Timestamp;
 
-/// The last entry of a log. Within a cluster, the higher position has the longer ledger. Between
-/// clusters only the index compares: an heir continues it, but each cluster has its own elections.
+/// The last entry of a Raft log. Within a cluster, the higher position has the longer ledger.
+/// Between clusters only the index is comparable: a successor continues the index, but each cluster
+/// has separate elections and terms.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LogPosition {
     /// The term of the entry.
@@ -23,51 +28,54 @@ impl LogPosition {
     pub const EMPTY: Self = Self { term: 0, index: 0 };
 }
 
-/// What a node was in the cluster that it has left for a successor.
+/// A node's identity and log in the cluster that the node has left for a successor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct PreviousRun {
     /// The cluster that the node has left.
     pub cluster: ClusterId,
     /// The node's id in that cluster.
     pub node: NodeId,
-    /// The end of the node's log when it left.
+    /// The end of the node's log at the time of leaving.
     pub log: LogPosition,
 }
 
-/// The part of a node's status that healing needs.
+/// The part of a node's status that healing needs. The fields are named after the wire message.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct HealingStatus {
     /// Whether the node takes part in healing, and grants only with a mandate.
     pub heals: bool,
     /// The node's mandate, by [`Mandate::state_at`](super::Mandate::state_at).
     pub mandate: MandateState,
-    /// For how long that mandate lasts if nothing renews it.
+    /// How long the mandate lasts without another renewal.
     pub mandate_left: Duration,
-    /// For how long its mandate may outlast doubt, and how much longer it waits for one without
-    /// proof. With zero, a refused connection is proof that no node runs at an address.
+    /// The setting `heal_delay`: how long the node's cluster keeps granting while too many peers
+    /// are suspected. A successor without proof that the old cluster has stopped waits that much
+    /// longer. With a delay of zero, a refused connection clears an address.
     pub delay: Duration,
-    /// Whether its cluster began empty, and grants nothing yet.
+    /// Whether the node's cluster began without a ledger, and does not grant yet.
     pub is_on_probation: bool,
     /// Whether the node has belonged to another cluster, which may still grant.
     pub doubts_former: bool,
-    /// Whether no node of its cluster, or of a former one, has gone out of its sight.
+    /// Whether the node can account for every member of the current and the previous cluster,
+    /// because no member has fallen silent.
     pub knows_all: bool,
-    /// Whether the node keeps the log of its former cluster, because it lacks that of the
-    /// successor.
+    /// Whether the node keeps the previous cluster's log, because the successor's log has not
+    /// arrived yet.
     pub keeps_log: bool,
-    /// Whether its log ends with its process.
+    /// Whether the node has no data directory, so that a restart loses the log.
     pub is_in_memory: bool,
-    /// Whether the node leads a cluster that is about to get its mandate, and others should join.
+    /// Whether the node leads a cluster that is about to get a mandate, and other nodes should
+    /// join.
     pub gathers: bool,
-    /// Whether the node has given its cluster up, and would join a new one.
+    /// Whether the node has abandoned its cluster, and would join a new cluster.
     pub is_lost: bool,
     /// Whether the node is a voter that could win an election and then grant.
     pub is_electable: bool,
-    /// Set if the node has followed a successor with its log.
+    /// The node's previous run, if the node had a log and has followed a successor.
     pub previous: Option<PreviousRun>,
-    /// The end of the node's log. `None` if it has no entries; see also [`LogPosition::EMPTY`].
+    /// The end of the node's log, or `None` without entries. See also [`LogPosition::EMPTY`].
     pub log: Option<LogPosition>,
-    /// The cluster that an operator has replaced by this node's.
+    /// The old cluster, if an operator has forced this node's cluster as a replacement.
     pub replaces: Option<ClusterId>,
 }
 
@@ -78,18 +86,18 @@ impl HealingStatus {
     }
 }
 
-/// What a node reports about itself.
+/// The status that a node returns in the answer to a ping.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Report {
-    /// The node and its run.
+    /// The node's id and run number, by which peers notice a restart.
     pub incarnation: Incarnation,
-    /// The cluster that the node is bound to, if any.
+    /// The cluster that the node belongs to, if any. A node with a cluster is called *bound*.
     pub cluster: Option<ClusterId>,
-    /// Whether the node has the log, and its cluster grants.
+    /// Whether the node has the log and belongs to a cluster that grants.
     pub serves: bool,
-    /// Whether the node is about to end.
+    /// Whether the node has announced that it is shutting down.
     pub is_leaving: bool,
-    /// Its part in healing.
+    /// The node's mandate and succession state.
     pub healing: HealingStatus,
 }
 
@@ -108,41 +116,50 @@ pub struct Answer {
 pub struct Contact {
     /// The last answer, from a node of any cluster.
     pub answer: Option<Answer>,
-    /// When the last ping was sent whose connection was refused: no node was running there, or a
-    /// firewall rejects this one.
+    /// The send time of the last ping whose connection was refused. Either no node was running at
+    /// the address, or a firewall rejects this node's connections.
     pub refused_at: Option<Timestamp>,
 }
 
-/// The result of the last lookup that was complete and not empty.
+/// The addresses of all nodes, from the last lookup that was complete and not empty.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Records<A> {
     /// One address for each node.
     pub addresses: BTreeSet<A>,
     /// When the lookup began.
     pub asked_at: Timestamp,
-    /// The longest time to live that any lookup has returned. A cache may be this far behind.
+    /// The longest time to live (TTL) that any lookup has returned. A DNS cache may be this stale.
     ///
-    /// Records from Kubernetes are never behind, but those of other nodes may be. So they have
-    /// [`MAX_TTL`] once a node that finds its peers by DNS has answered, and otherwise zero.
+    /// Records from Kubernetes are not cached, so their TTL is zero. The TTL becomes [`MAX_TTL`]
+    /// once a peer that uses DNS has answered, because that peer's records may be stale.
     pub ttl: Duration,
     /// `None` unless the records come from Kubernetes.
-    pub roster: Option<Roster<A>>,
+    pub pod_view: Option<PodView<A>>,
 }
 
-/// What one node knows at one moment. `A` is an address.
+/// A peer that serves in another cluster. If both clusters grant, there is a split brain.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Rival {
+    /// The peer's id.
+    pub node: NodeId,
+    /// The cluster in which the peer serves.
+    pub cluster: ClusterId,
+}
+
+/// A snapshot of what one node knows about its peers. `A` is the type of an address.
 #[derive(Debug, Clone, Copy)]
-pub struct Census<'a, A> {
+pub struct PeerView<'a, A> {
     /// The current time.
     pub now: Timestamp,
-    /// What this node would report.
+    /// The status that this node would return to a ping.
     pub own: Report,
     /// `None` until a lookup has succeeded.
     pub records: Option<&'a Records<A>>,
-    /// All addresses that this node pings, listed or not. They include its own.
+    /// The ping results of all addresses, listed or not, including this node's own address.
     pub contacts: &'a BTreeMap<A, Contact>,
 }
 
-impl<'a, A: Ord> Census<'a, A> {
+impl<'a, A: Ord> PeerView<'a, A> {
     /// The addresses of the last records.
     pub(super) fn listed(&self) -> impl Iterator<Item = &'a A> + use<'a, A> {
         self.records.into_iter().flat_map(|records| &records.addresses)
@@ -158,24 +175,24 @@ impl<'a, A: Ord> Census<'a, A> {
     }
 
     pub(super) fn has_fresh_records(&self) -> bool {
-        self.records.is_some_and(|records| self.now < records.asked_at + RECORDS_LAST)
+        self.records.is_some_and(|records| self.now < records.asked_at + RECORDS_VALIDITY)
     }
 
-    /// How far a lookup of any node may be behind.
+    /// How stale the records of any node may be.
     pub(super) fn ttl(&self) -> Duration {
         self.records.map_or(Duration::ZERO, |records| records.ttl.min(MAX_TTL))
     }
 
-    /// How far this node's own records may be behind.
+    /// How stale this node's own records may be.
     pub(super) fn lag(&self) -> Duration {
-        if self.roster().is_some() { Duration::ZERO } else { self.ttl() }
+        if self.pod_view().is_some() { Duration::ZERO } else { self.ttl() }
     }
 
-    /// How long a new cluster waits from when it has most of the listed nodes, if the others never
-    /// answer. Its records may be one time to live behind, and those of the other side as well.
+    /// How long a new cluster waits after collecting a majority of the listed nodes, if the other
+    /// nodes never answer. The TTL counts twice, because the records of both sides may be stale.
     #[must_use]
     pub fn longest_wait(&self) -> Duration {
-        self.ttl() * 2 + RECORDS_LAST + MARGIN + self.own.healing.delay
+        self.ttl() * 2 + RECORDS_VALIDITY + MARGIN + self.own.healing.delay
     }
 
     /// Whether `count` addresses are more than half of the listed ones.
@@ -188,7 +205,7 @@ impl<'a, A: Ord> Census<'a, A> {
         answer.is_some_and(|answer| answer.report.incarnation == self.own.incarnation)
     }
 
-    /// The last answer at an address. This node answers itself at every moment.
+    /// The last answer from an address. For this node's own address, the answer is always current.
     pub(super) fn answer(&self, address: &A) -> Option<Answer> {
         if self.is_own(address) {
             return Some(Answer { asked_at: self.now, report: self.own });
@@ -203,7 +220,7 @@ impl<'a, A: Ord> Census<'a, A> {
         is_there.then_some(answer.report)
     }
 
-    /// The last report at an address, however old, if it came from a node of this cluster.
+    /// The last report from an address, however old, if the sender was a member of this cluster.
     pub(super) fn last_member(&self, address: &A) -> Option<Report> {
         self.answer(address).map(|answer| answer.report).filter(|last| self.is_member(last))
     }
@@ -214,12 +231,12 @@ impl<'a, A: Ord> Census<'a, A> {
         others.filter_map(|address| self.report(address))
     }
 
-    /// The reports of the listed nodes that answer now, including this one.
+    /// The reports of the listed nodes that answer now, including this node.
     pub(super) fn listed_reports(&self) -> impl Iterator<Item = Report> {
         self.listed().filter_map(|address| self.report(address))
     }
 
-    /// What this node is, for a run that follows this one. `None` if the node has no log.
+    /// Describes the current run for the node's next run. `None` without a cluster or a log.
     pub(super) fn own_run(&self) -> Option<PreviousRun> {
         let Report { incarnation, cluster, healing, .. } = self.own;
         Some(PreviousRun { cluster: cluster?, node: incarnation.node, log: healing.log? })
@@ -234,17 +251,17 @@ impl<'a, A: Ord> Census<'a, A> {
         report.cluster.is_some() && report.cluster != self.own.cluster
     }
 
-    /// A node that grants as a member of another cluster, with that cluster.
+    /// A peer that serves as a member of another cluster.
     #[must_use]
-    pub fn rival(&self) -> Option<(NodeId, ClusterId)> {
+    pub fn rival(&self) -> Option<Rival> {
         let rival = self.others().find(|other| other.serves && self.is_foreign(other))?;
-        Some((rival.incarnation.node, rival.cluster?))
+        Some(Rival { node: rival.incarnation.node, cluster: rival.cluster? })
     }
 
-    /// Whether a node of this cluster has belonged to another, which may still grant.
-    pub(super) fn doubts_former(&self) -> bool {
+    /// Whether any member of this cluster has come from a previous cluster that may still grant.
+    pub(super) fn suspects_predecessor(&self) -> bool {
         let mut members = self.contacts.keys().filter_map(|address| self.last_member(address));
-        self.own.healing.doubts_former || members.any(|it| it.healing.doubts_former)
+        self.own.healing.doubts_former || members.any(|member| member.healing.doubts_former)
     }
 
     /// Whether an address refuses connections now.
@@ -252,38 +269,44 @@ impl<'a, A: Ord> Census<'a, A> {
         self.refused_at(address).is_some_and(|at| self.is_recent(at)) && self.has_refused(address)
     }
 
-    /// Whether an address has refused a connection since its last answer, or its pod has ended.
-    /// Once it is not listed, that is proof that its node has ended.
+    /// Whether an address has refused a connection since the last answer, or the pod there has
+    /// ended. A firewall can refuse too, so a refusal proves the node's end only once the address
+    /// is unlisted.
     pub(super) fn has_refused(&self, address: &A) -> bool {
         self.refused_at(address) > self.answer(address).map(|answer| answer.asked_at)
             || self.has_ended(address)
     }
 
-    /// Whether a node may run unseen at an address, even if it is not listed.
+    /// Whether an address, listed or not, gives no evidence either way: the node there may be dead
+    /// or partitioned.
     pub(super) fn is_silent(&self, address: &A) -> bool {
         self.report(address).is_none() && !self.has_left(address) && !self.has_refused(address)
     }
 
-    /// The last report at an address, if it is that of a member which at most [stalls](STALL).
+    /// The last report from an address, if the sender is a member that has been silent for less
+    /// than [`MAX_STALL`].
     pub(super) fn recent_member(&self, address: &A) -> Option<Report> {
-        let answer = self.answer(address).filter(|answer| self.now < answer.asked_at + STALL)?;
+        let answer =
+            self.answer(address).filter(|answer| self.now < answer.asked_at + MAX_STALL)?;
         (self.is_member(&answer.report) && !self.has_refused(address)).then_some(answer.report)
     }
 
-    /// The same census, for a node with this delay.
+    /// A copy of the view in which this node has the given delay.
     pub(super) const fn with_delay(&self, delay: Duration) -> Self {
         let own = Report { healing: HealingStatus { delay, ..self.own.healing }, ..self.own };
         Self { own, ..*self }
     }
 
-    /// Whether the last node at an address has announced its end, and no other is expected there.
+    /// Whether the last node at an address has announced its shutdown, and no new node is expected
+    /// there.
     ///
-    /// A new node may take the address at once, and count for another cluster. So the address must
-    /// be in doubt again before that cluster has waited for its mandate.
+    /// A new node may reuse the address immediately, and count towards another cluster's majority.
+    /// So an address that stays listed must become suspected again before that cluster's wait ends.
     pub(super) fn has_left(&self, address: &A) -> bool {
         self.answer(address).is_some_and(|Answer { asked_at, report }| {
             let is_listed_again = |records: &Records<A>| {
-                records.asked_at >= asked_at + self.lag() * 2 + RECENT && self.is_listed(address)
+                records.asked_at >= asked_at + self.lag() * 2 + MAX_ANSWER_AGE
+                    && self.is_listed(address)
             };
             report.is_leaving
                 && !self.is_foreign(&report)
@@ -291,7 +314,7 @@ impl<'a, A: Ord> Census<'a, A> {
         })
     }
 
-    /// The last moment at which no node of another cluster was at an address.
+    /// The last time at which an address was known to have no node of another cluster.
     pub(super) fn cleared_at(&self, address: &A) -> Option<Timestamp> {
         if self.has_left(address) || self.has_ended(address) {
             return Some(self.now);
@@ -306,13 +329,13 @@ impl<'a, A: Ord> Census<'a, A> {
     }
 
     /// Whether a node of another cluster may be at an address now.
-    pub(super) fn is_in_doubt(&self, address: &A) -> bool {
+    pub(super) fn is_suspected(&self, address: &A) -> bool {
         !self.cleared_at(address).is_some_and(|at| self.is_recent(at))
     }
 
     /// The listed addresses at which a node of another cluster may be now.
-    pub fn in_doubt(&self) -> impl Iterator<Item = &'a A> {
-        self.listed().filter(|address| self.is_in_doubt(address))
+    pub fn suspected(&self) -> impl Iterator<Item = &'a A> {
+        self.listed().filter(|address| self.is_suspected(address))
     }
 
     fn refused_at(&self, address: &A) -> Option<Timestamp> {
@@ -320,6 +343,6 @@ impl<'a, A: Ord> Census<'a, A> {
     }
 
     fn is_recent(&self, at: Timestamp) -> bool {
-        self.now.saturating_since(at) < RECENT
+        self.now.saturating_since(at) < MAX_ANSWER_AGE
     }
 }
