@@ -4,7 +4,7 @@ pip, npm, git and cargo are the real ones. In the short form, short_cargo.sh sto
 compiles, and supplies a program that is already built. The clone also links to the checkout's
 node_modules. With TURNSTILE_TEST_LONG=1, which `make test-install` sets, cargo compiles the
 program, npm installs the compiler of TypeScript, npm 10, npm 11 and pnpm are all tried, and the
-tutorial runs.
+tutorial and the README's Rust example run.
 """
 
 import os
@@ -69,6 +69,7 @@ class User:
         self.variables = VARIABLES | builds.variables
         self.variables |= {
             "CARGO_INSTALL_ROOT": str(self.cargo_root),
+            "CARGO_PROFILE_DEV_DEBUG": "false",
             "TMPDIR": str(folder),
             "REAL_CARGO": shutil.which("cargo"),
             "LONG_CARGO_CHECKOUT": str(ROOT),
@@ -125,6 +126,37 @@ class User:
 @pytest.fixture
 def user(tmp_path, url, builds, launcher):
     return User(tmp_path, url, builds, launcher)
+
+
+@pytest.mark.long
+def test_the_tutorial_runs_in_rust_after_cargo_has_installed_the_binary(user: User) -> None:
+    user.get_rust()
+    user.run(documented("cargo install"))
+    variables = user.variables | {"PATH": os.pathsep.join(user.path)}
+    # The page expects the worker in the project's own folder `target`.
+    (user.project / "target").symlink_to(variables["CARGO_TARGET_DIR"])
+    check_tutorial("rust", user.project, variables, git_url=user.url)
+
+
+@pytest.mark.long
+def test_the_rust_example_of_the_readme_runs_after_cargo_add(user: User) -> None:
+    user.get_rust()
+    user.run("cargo init --name readme")
+    user.run(f"set -e\n{documented('cargo add', 'README.md')}")
+    (user.project / "src/main.rs").write_text(first_program("rust"))
+    output = user.run("cargo run -q")
+    assert re.findall(r"(?m)^call (\d)$", output) == list("01234")
+
+
+def test_the_readme_has_the_same_commands_for_rust() -> None:
+    assert documented("cargo add", "README.md") == documented("cargo add")
+
+
+@pytest.mark.long
+def test_pip_installs_an_extra_from_git(user: User) -> None:
+    user.start_python_project()
+    user.run(documented("[celery]"))
+    user.run("python -c 'import turnstile.celery'")
 
 
 def test_pip_builds_the_program_into_the_package(user, environment):

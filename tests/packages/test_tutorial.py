@@ -1,6 +1,6 @@
 """The tutorial in Rust. The tests of the packages and of installs run it in the other languages.
 
-With TURNSTILE_TEST_LONG=1, the page's commands build the worker from the checkout's last commit.
+With TURNSTILE_TEST_LONG=1, test_installing.py takes over, and also runs the page's cargo commands.
 """
 
 from __future__ import annotations
@@ -25,18 +25,18 @@ def project(tmp_path: Path) -> Path:
 
 @pytest.fixture
 def with_program(tmp_path: Path) -> dict[str, str]:
-    """The environment of a user who has Rust, and has installed the program."""
+    """The environment of a user who has installed the binary."""
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin/turnstile").symlink_to(BINARY)
     variables = harness.environment()
-    variables.pop("CARGO_TARGET_DIR", None)
     return variables | {"PATH": f"{tmp_path / 'bin'}{os.pathsep}{variables['PATH']}"}
 
 
-def test_the_tutorial_runs_in_rust(project: Path, with_program: dict[str, str]) -> None:
-    if not IS_LONG:
+if not IS_LONG:
+
+    def test_the_tutorial_runs_in_rust(project: Path, with_program: dict[str, str]) -> None:
         # tests/pages checks that the page has the text of this example.
         assert EXAMPLE.exists(), "build the example with `make test-program`"
         (project / "target/debug").mkdir(parents=True)
         (project / "target/debug/worker").symlink_to(EXAMPLE)
-    check_tutorial("rust", project, with_program, git_url=ROOT.as_uri() if IS_LONG else None)
+        check_tutorial("rust", project, with_program)
