@@ -46,7 +46,9 @@ smoke-page: test-clients-binary tests/ui/node_modules/installed $(TYPESCRIPT_TES
 
 .PHONY: smoke-packages
 smoke-packages: $(SMOKE) typescript-client
-	cd tests/packages && NPM_CLIENT_IS_BUILT=1 $(PYTEST) test_lock_files.py test_other_systems.py \
+	cd tests/packages && NPM_CLIENT_IS_BUILT=1 PLACEHOLDER_NOTICES=1 $(PYTEST) \
+		test_lock_files.py test_other_systems.py test_registry_names.py \
+		test_notices.py::test_each_package_with_the_binary_has_the_notices \
 		"test_without_unix.py::test_python[win32]" test_without_unix.py::test_javascript \
 		test_bundles.py::test_a_bundle_needs_no_installed_package \
 		test_bundles.py::test_require_and_import_load_one_copy_of_each_entry

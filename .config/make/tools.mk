@@ -39,6 +39,13 @@ WORKFLOW_TOOLS := $(call conda_folder,$(WORKFLOW_PACKAGES))
 $(WORKFLOW_TOOLS)/installed:
 	$(call conda_install,$(WORKFLOW_PACKAGES))
 
+# Finds the licences of crates, for the packages of a release. deploy/Dockerfile has the same version.
+# The tool runs rarely, so it gets the shorter, unoptimised build.
+NOTICES_CRATE := cargo-bundle-licenses@5.0.0
+NOTICES_TOOL := $(CACHE)/tools/$(subst @,-,$(NOTICES_CRATE))/bin/cargo-bundle-licenses
+$(NOTICES_TOOL):
+	CARGO_PROFILE_DEV_DEBUG=false cargo install --debug --locked $(NOTICES_CRATE) --root $(dir $(@D))
+
 # promtool comes from Debian's package, which is unpacked and not installed.
 PROMETHEUS := $(CACHE)/tools/prometheus-debian-$(firstword $(subst /, ,$(shell cat /etc/debian_version 2>/dev/null)))
 $(PROMETHEUS):

@@ -46,6 +46,8 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # The tests install from this clone, which must not be shallow.
+          fetch-depth: 0
       - uses: actions/setup-node@v5
         with:
           node-version: 22
@@ -58,9 +60,18 @@ jobs:
       - name: Allow the namespace in which a test makes an empty root
         if: runner.os == 'Linux'
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - name: Update glibc, because apt has the source of current versions only
+        if: runner.os == 'Linux'
+        run: |
+          sudo sed -i 's/^Types: deb$/Types: deb deb-src/' /etc/apt/sources.list.d/ubuntu.sources
+          sudo apt-get update
+          sudo apt-get install -y libc6-dev
 
       - name: Build the packages
         run: make dist
+      - name: Collect the sources that the licence of glibc requires
+        if: runner.os == 'Linux'
+        run: make dist-sources
       - name: Run a cluster, and kill a node
         env:
           CLUSTER_PROGRAM: target/dist/turnstile
@@ -79,4 +90,10 @@ jobs:
         with:
           name: packages-${{ matrix.system }}
           path: target/packages
+          if-no-files-found: error
+      - uses: actions/upload-artifact@v5
+        if: runner.os == 'Linux'
+        with:
+          name: sources-${{ matrix.system }}
+          path: target/sources
           if-no-files-found: error

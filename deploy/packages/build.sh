@@ -1,16 +1,19 @@
 #!/usr/bin/env bash
-# Builds all packages of a release for this platform: build.sh BINARY TARGET. `make dist` calls it.
+# Builds all packages of a release for this platform: build.sh BINARY NOTICES TARGET.
 #
+# `make dist` calls this script. NOTICES is the file that notices.py has written for BINARY.
 # TARGET gets an archive, a wheel, two npm packages and SHA256SUMS, and on Debian also its package.
 set -euo pipefail
 
+[ $# -eq 3 ] || { echo "usage: build.sh BINARY NOTICES TARGET" >&2 && exit 2; }
 binary=$(cd "$(dirname "$1")" && pwd)/$(basename "$1")
-mkdir -p "$2"
-target=$(cd "$2" && pwd)
+notices=$2
+mkdir -p "$3"
+target=$(cd "$3" && pwd)
 root=$(cd "$(dirname "$0")/../.." && pwd)
 version=$("$binary" --version | cut -d ' ' -f 2)
 system=$(uname -s | tr '[:upper:]' '[:lower:]')
-readonly binary target root version system
+readonly binary notices target root version system
 for file in clients/python/pyproject.toml clients/typescript/package.json; do
     grep -Eq "^ *\"?version\"? ?[=:] \"$version\"" "$root/$file" || {
         echo "build.sh: the version in $file is not $version, which is that of the program" >&2
@@ -40,6 +43,7 @@ complete bash bash-completion/completions/turnstile
 complete zsh zsh/vendor-completions/_turnstile
 complete fish fish/vendor_completions.d/turnstile.fish
 add 644 "$root/LICENSE" share/doc/turnstile/copyright
+add 644 "$notices" share/doc/turnstile/THIRD-PARTY-NOTICES.txt
 add 644 "$root/deploy/turnstile.toml" share/doc/turnstile/turnstile.toml
 if [ "$system" = linux ]; then
     add 644 "$root/deploy/packages/turnstile.service" lib/systemd/system/turnstile.service
@@ -73,12 +77,18 @@ EOF
         "$target/turnstile_${version}_$architecture.deb" >/dev/null
 fi
 
+# The wheel is built from a copy, because a licence file must be inside the project.
+mkdir "$work/python"
+cp -R "$root/clients/python"/{src,README.md,LICENSE,hatch_build.py} "$work/python/"
+cp "$notices" "$work/python/THIRD-PARTY-NOTICES.txt"
+sed 's/^license-files = \[/&"THIRD-PARTY-NOTICES.txt", /' "$root/clients/python/pyproject.toml" \
+    >"$work/python/pyproject.toml"
 python3 -m venv "$work/venv"
 "$work/venv/bin/pip" install -q --disable-pip-version-check build 'hatchling>=1.27'
 TURNSTILE_WHEEL_BINARY="$binary" "$work/venv/bin/python" -m build --no-isolation --wheel \
-    --outdir "$target" "$root/clients/python" >/dev/null
+    --outdir "$target" "$work/python" >/dev/null
 
-"$root/deploy/packages/npm-pack.sh" "$target" "$binary"
+"$root/deploy/packages/npm-pack.sh" "$target" "$binary" "$notices"
 
 cd "$target"
 rm -f SHA256SUMS

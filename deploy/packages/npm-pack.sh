@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Builds the npm packages in the folder TARGET: npm-pack.sh TARGET [BINARY].
+# Builds the npm packages in the folder TARGET: npm-pack.sh TARGET [BINARY [NOTICES]].
 #
-# One package has the client. With BINARY, a second one has that program.
+# One package has the client. With BINARY, a second one has that binary. A release adds its
+# third-party notices. An install from git has none, because the user compiles the binary.
 #
 # A lock file must serve all systems. So the client does not name the packages of the program, which
 # no registry has. And they have no fields `os` and `cpu`, with which other systems refuse them.
@@ -9,11 +10,12 @@ set -euo pipefail
 
 target=$(cd "$1" && pwd)
 binary=${2:-}
+notices=${3:-}
 root=$(cd "$(dirname "$0")/../.." && pwd)
 client="$root/clients/typescript"
 version=$(node -p 'require(process.argv[1]).version' "$client/package.json")
 work=$(mktemp -d)
-readonly target binary root client version work
+readonly target binary notices root client version work
 trap 'rm -rf "$work"' EXIT
 
 if [ -n "$binary" ]; then
@@ -22,6 +24,7 @@ if [ -n "$binary" ]; then
     cp "$binary" "$work/platform/bin/turnstile"
     cp "$root/deploy/packages/npm-launcher.sh" "$work/platform/launcher.sh"
     cp "$root/LICENSE" "$work/platform/"
+    [ -z "$notices" ] || cp "$notices" "$work/platform/THIRD-PARTY-NOTICES.txt"
     cat >"$work/platform/package.json" <<EOF
 {
   "name": "@turnstile/$platform",

@@ -22,12 +22,21 @@ DOCKERFILE = ROOT / "deploy/Dockerfile"
 
 # The real cargo reads the manifest and looks for its targets. The program is the one under test.
 CARGO = """#!/bin/sh -eu
+case $1 in install) exit ;; metadata | tree) exec "$REAL_CARGO" "$@" ;; esac
 "$REAL_CARGO" metadata --locked --offline --no-deps --format-version 1 >/dev/null
 while [ $# -gt 0 ]; do
     case $1 in --profile) profile=$2 ;; --target) target=$2 ;; --target-dir) folder=$2 ;; esac
     shift
 done
 install -D "$TURNSTILE_BIN" "$folder/$target/$profile/turnstile"
+"""
+
+# The real tool would have to be compiled. This one finds no text, so notices.py has to find all.
+BUNDLE_LICENSES = r"""#!/usr/bin/env python3
+import json, re
+locked = re.findall(r'name = "(.*)"\nversion = "(.*)"', open("Cargo.lock").read())
+crates = [dict(package_name=name, package_version=number, licenses=[]) for name, number in locked]
+print(json.dumps({"third_party_libraries": crates}))
 """
 
 
@@ -49,8 +58,9 @@ def context(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
-def test_the_steps_build_the_program_that_the_image_starts(context: Path, tmp_path: Path) -> None:
-    for name, text in (("cargo", CARGO), ("rustup", "#!/bin/sh\n")):
+def test_the_steps_build_the_binary_and_its_notices(context: Path, tmp_path: Path) -> None:
+    tools = {"cargo": CARGO, "cargo-bundle-licenses": BUNDLE_LICENSES, "rustup": "#!/bin/sh\n"}
+    for name, text in tools.items():
         (tmp_path / name).write_text(text)
         (tmp_path / name).chmod(0o755)
     variables = {
@@ -60,16 +70,29 @@ def test_the_steps_build_the_program_that_the_image_starts(context: Path, tmp_pa
         "TURNSTILE_BIN": BINARY,
         # Taking a profile would need 40 s.
         "LLVM_PROFDATA": os.devnull,
+        "C_LIBRARY_NOTICES": "" if shutil.which("dpkg-query") else os.devnull,
     }
     for command in instructions("RUN"):
         run("sh", "-c", command, cwd=context, variables=variables)
     (workdir,) = instructions("WORKDIR")
-    whole_context, result = instructions("COPY")
+    whole_context, result, documents = instructions("COPY")
     assert whole_context == ". ."
     _, built, installed = result.split()
     assert json.loads(*instructions("ENTRYPOINT")) == [installed]
     program = context / Path(built).relative_to(workdir)
     assert "Usage:" in run(program, *json.loads(*instructions("CMD")), "--help")
+
+    _, *files, folder = documents.split()
+    assert folder == "/usr/share/doc/turnstile/"
+    licence, notices = ((context / Path(file).relative_to(workdir)).read_text() for file in files)
+    assert licence == (ROOT / "LICENSE").read_text()
+    for name in ("Rust standard library", "uPlot", "openraft", "kube"):
+        assert f"Component: {name} " in notices
+
+
+def test_the_image_and_the_packages_get_their_notices_from_the_same_tool() -> None:
+    (tool,) = re.findall(r"cargo-bundle-licenses@\S+", DOCKERFILE.read_text())
+    assert tool in (ROOT / ".config/make/tools.mk").read_text().split()
 
 
 def test_the_context_has_each_script_that_a_script_runs(context: Path) -> None:

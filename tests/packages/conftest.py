@@ -49,17 +49,36 @@ def release_program(builds: Builds) -> Path:
 
 
 @pytest.fixture(scope="session")
-def packages(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The packages of a release. In the short form they contain a launcher of the program."""
+def shared_folder(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The folder for what the workers of pytest-xdist build only once."""
     folder = tmp_path_factory.getbasetemp()
-    # The workers of pytest-xdist build them only once.
-    folder = folder.parent if hasattr(request.config, "workerinput") else folder
-    with (folder / "packages.lock").open("w") as lock:
+    return folder.parent if hasattr(request.config, "workerinput") else folder
+
+
+@pytest.fixture(scope="session")
+def notices(shared_folder: Path) -> Path:
+    """The third-party notices. CI packs a placeholder, so that it need not compile their tool."""
+    path = shared_folder / "notices.txt"
+    with (shared_folder / "notices.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (folder / "packages/SHA256SUMS").exists():
+        if path.exists():
+            return path
+        if os.environ.get("PLACEHOLDER_NOTICES"):
+            path.write_text("The notices.\n")
+        else:
+            run(["make", "notices", f"NOTICES={path}"], ROOT, os.environ)
+    return path
+
+
+@pytest.fixture(scope="session")
+def packages(request: pytest.FixtureRequest, shared_folder: Path, notices: Path) -> Path:
+    """The packages of a release. In the short form they contain a launcher of the program."""
+    with (shared_folder / "packages.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (shared_folder / "packages/SHA256SUMS").exists():
             program = request.getfixturevalue("release_program" if IS_LONG else "launcher")
-            run([ROOT / "deploy/packages/build.sh", program, folder / "packages"], folder)
-    return folder / "packages"
+            run([ROOT / "deploy/packages/build.sh", program, notices, "packages"], shared_folder)
+    return shared_folder / "packages"
 
 
 @pytest.fixture(scope="module")

@@ -45,7 +45,7 @@ def test_the_tag_of_a_wheel_is_that_of_its_program(program, tag):
 
 
 @pytest.mark.long
-def test_a_mac_gets_its_own_names_without_the_tools_of_linux(launcher, tmp_path):
+def test_a_mac_gets_its_own_names_without_the_tools_of_linux(launcher, notices, tmp_path):
     tools = tmp_path / "tools"
     tools.mkdir()
     (tools / "uname").write_text("#!/bin/sh\ncase $1 in -s) echo Darwin ;; *) echo arm64 ;; esac\n")
@@ -56,7 +56,7 @@ def test_a_mac_gets_its_own_names_without_the_tools_of_linux(launcher, tmp_path)
             if found := shutil.which(name, path=folder):
                 (tools / name).symlink_to(found)
     variables = harness.environment() | as_system("darwin-arm64") | {"PATH": str(tools)}
-    run([ROOT / "deploy/packages/build.sh", launcher, "packages"], tmp_path, variables)
+    run([ROOT / "deploy/packages/build.sh", launcher, notices, "packages"], tmp_path, variables)
 
     version = run([launcher, "--version"], tmp_path).split()[1]
     sums = (tmp_path / "packages/SHA256SUMS").read_text().splitlines()
