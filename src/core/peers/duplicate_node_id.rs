@@ -127,7 +127,7 @@ mod tests {
         // The first run has been silent since, or its address does not answer.
         assert!(!is_duplicate(&links, observation(7, 2, 0).incarnation, at(1_100)));
         links[0]
-            .record_ping(&super::super::link::PingResult::Failed("connection refused".to_owned()));
+            .record_ping(super::super::link::PingResult::Failed("connection refused".to_owned()));
         assert!(!is_duplicate(&links, observation(7, 2, 0).incarnation, at(150)));
     }
 

@@ -221,9 +221,8 @@ impl Link {
         }
     }
 
-    /// Records the result of a ping. Returns whether it differs from the last one.
-    pub(super) fn record_ping(&self, result: &PingResult) -> bool {
-        self.last_ping.lock().replace(result.clone()).as_ref() != Some(result)
+    pub(super) fn record_ping(&self, result: PingResult) {
+        *self.last_ping.lock() = Some(result);
     }
 
     pub(super) fn session(&self) -> Option<Arc<RouterSession>> {

@@ -1,5 +1,6 @@
 //! Pings an address to learn which node is there, and its status.
 
+use std::collections::VecDeque;
 use std::error::Error;
 use std::io;
 use std::sync::Arc;
@@ -36,10 +37,11 @@ const MAX_SKIPPED_WITH_HEALING: u32 = 1;
 /// node's own.
 pub(super) async fn ping(peers: &Peers, link: &Arc<Link>) {
     let mut changed = peers.shared.changed.subscribe();
+    let mut outage = Outage::default();
     loop {
         let answer = ping_once(peers, link).await;
         link.history.record_ping(answer.is_ok());
-        let is_news = link.record_ping(&match &answer {
+        link.record_ping(match &answer {
             Ok(_) => PingResult::Answered,
             Err(error @ PingError::Incompatible(_)) => PingResult::Incompatible(error.to_string()),
             Err(error) => PingResult::Failed(error.to_string()),
@@ -47,8 +49,9 @@ pub(super) async fn ping(peers: &Peers, link: &Arc<Link>) {
         match answer {
             // This node's own address, from a list that all nodes share.
             Ok(peer) if peer.node == peers.node() => return,
-            Err(error) if is_news => log_error(link, &error),
-            Ok(_) | Err(_) => {}
+            Ok(_) => outage = Outage::default(),
+            Err(error) if outage.is_new(&error) => log_error(link, &error),
+            Err(_) => {}
         }
         let heals = peers.healing_status().heals;
         for _ in 0..=if heals { MAX_SKIPPED_WITH_HEALING } else { MAX_SKIPPED } {
@@ -61,6 +64,26 @@ pub(super) async fn ping(peers: &Peers, link: &Arc<Link>) {
                 break;
             }
         }
+    }
+}
+
+/// The errors since the last answer. Each is logged once, because a silent address alternates
+/// between two timeouts.
+#[derive(Default)]
+struct Outage(VecDeque<String>);
+
+impl Outage {
+    /// An error's text can come from the peer, so only so many are remembered.
+    const MAX_ERRORS: usize = 8;
+
+    fn is_new(&mut self, error: &PingError) -> bool {
+        let text = error.to_string();
+        if self.0.contains(&text) {
+            return false;
+        }
+        self.0.push_front(text);
+        self.0.truncate(Self::MAX_ERRORS);
+        true
     }
 }
 
@@ -242,4 +265,18 @@ fn record_response(
         events::info!(address = %link.address(), %node, name, "a peer is reachable");
     }
     Ok(incarnation)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Outage, PingError};
+
+    #[test]
+    fn errors_that_alternate_are_each_logged_once() {
+        let mut outage = Outage::default();
+        let errors =
+            ["not done within 1s", "timed out", "not done within 1s", "timed out", "reset"];
+        let logged = errors.map(|text| outage.is_new(&PingError::NoAnswer(text.to_owned())));
+        assert_eq!(logged, [true, true, false, false, true]);
+    }
 }
