@@ -55,8 +55,8 @@ impl Admin {
         if let Ok(AdminReply::Reach(reach)) = reply { reach } else { None }
     }
 
-    /// Deletes the limits of exactly this pattern. For one more window they apply in addition to
-    /// those that follow. Returns whether there were any.
+    /// Deletes the limits of exactly this pattern. The limits that apply next replace them
+    /// immediately. Returns whether there were any.
     ///
     /// # Errors
     /// When the cluster does not answer, or the node has stopped. For a pattern of scopes, also

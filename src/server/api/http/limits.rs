@@ -62,8 +62,7 @@ pub(super) const ROUTES: &[Route] = &[
     route! {
         /// Delete the limits of exactly this pattern.
         ///
-        /// Where they applied, they stay in force for one more window, together with the limits
-        /// that apply next.
+        /// They end immediately. Earlier calls still count against the limits that apply next.
         delete "/v1/limits/*/*", Operator, delete;
         id: "deleteLimits", tag: "limits",
         parameters: {

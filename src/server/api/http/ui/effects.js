@@ -49,7 +49,7 @@ export function effectOfRemoval(key) {
   return [
     `The limits that an operator has set for ${nameOf(key)} are deleted.`,
     "Those of a wider pattern apply next, or else those that the callers state.",
-    "The deleted limits stay in force for one more window, together with the next ones.",
+    "The deleted limits end immediately. Earlier calls still count against the next limits.",
   ];
 }
 
