@@ -32,6 +32,11 @@ kubernetes: $(KUBERNETES_BINARY) clients/python/.venv/installed kubernetes-progr
 		($(KUBERNETES_TESTS) -q -m "not alone" -n 4) || others=$$?; \
 		[[ $$alone$$others =~ ^(00|05|50)$$ ]]
 
+.PHONY: soak
+soak: $(KUBERNETES_BINARY) clients/python/.venv/installed kubernetes-programs ## Run four workers with embedded nodes for an hour, with rollouts and slow pods (RUNS=6 rounds of SECONDS=600)
+	@export TURNSTILE_TEST_LONG=1 TURNSTILE_TEST_RUNS="$(RUNS)" TURNSTILE_TEST_SECONDS="$(SECONDS)" && \
+		$(KUBERNETES_TESTS) -q -m "timed or not timed" soak
+
 .PHONY: platforms
 platforms: $(BINARY) clients/python/.venv/installed ## Run the statements of docs/platforms.md against emulators of 16 platforms, and kill nodes (needs libfaketime)
 	@export TURNSTILE_TEST_LONG=1 && $(PLATFORM_TESTS) -q --ignore test_holders.py --ignore test_budgets.py
@@ -44,7 +49,7 @@ budgets: $(BINARY) sdks ## Follow the budgets of emulated platforms through a fa
 	@export TURNSTILE_TEST_LONG=1 && cd tests/sdks && $(PYTEST) -q test_following.py
 
 .PHONY: holders
-holders: $(BINARY) clients/python/.venv/installed ## Share 5 places among 8 workers, and kill workers and owners
+holders: $(BINARY) clients/python/.venv/installed ## Share 5 concurrency slots among 8 workers, and kill workers and owners
 	@export TURNSTILE_TEST_LONG=1 && $(PLATFORM_TESTS) -q test_holders.py
 
 .PHONY: margins
@@ -95,7 +100,7 @@ mutants: toolchain ## Plant bugs, one after the other, and see whether the simul
 	@$(TEST_OPTIMISED) --features planted-faults --test engine every_planted_fault_is_found -- --nocapture
 	@$(TEST_OPTIMISED) --features planted-faults --test engine every_planted_fault_of_budgets -- --nocapture
 	@cargo test -q --locked --package turnstile-engine --features serde,planted-faults --lib planted_faults_are_found -- --ignored --nocapture
-	@cargo test -q $(CARGO_FLAGS),planted-faults --test cluster planted_faults_are_found -- --ignored --nocapture
+	@TURNSTILE_BIN= cargo test -q $(CARGO_FLAGS),planted-faults --test cluster planted_faults_are_found -- --ignored --nocapture
 
 .PHONY: conformance-mutants
 conformance-mutants: toolchain clients/python/.venv/installed typescript-client ## Plant bugs in copies of the clients, and see whether a conformance case finds each (ONLY=rust)

@@ -56,6 +56,7 @@ class RunningPod(NodeCalls):
         self._container = node({"spec": {"template": resource}})
         self._folders = {}
         self._reported = None
+        self._readiness = {}
         self._has_started = not self.has_node
         self._closed = threading.Event()
         self._resources = ExitStack()
@@ -104,12 +105,17 @@ class RunningPod(NodeCalls):
                 Path(self._folders[target], name).write_text(text)
         return True
 
+    def process_ids(self):
+        """All processes of the container: a worker has its node as a child."""
+        pid = self.node.process.pid
+        return [pid, *map(int, subprocess.getoutput(f"pgrep -P {pid}").split())]
+
+    def volume_files(self):
+        return [file for folder in self._folders.values() for file in Path(folder).rglob("*")]
+
     def _signal(self, number):
-        """Signals all processes of the container: a worker has its node as a child."""
         if self.node.is_running:
-            pid = self.node.process.pid
-            children = subprocess.getoutput(f"pgrep -P {pid}").split()
-            for process in [pid, *map(int, children)]:
+            for process in self.process_ids():
                 os.kill(process, number)
 
     def _files_of(self, volume):
@@ -145,7 +151,7 @@ class RunningPod(NodeCalls):
         self.node.address = self.node.variables["TURNSTILE_LISTEN"]
         self.node.program = self._workload.images.get(self._container["image"], BINARY)
         if self._container["name"] != "turnstile":
-            self.node.prefix = [sys.executable, Path(__file__).with_name("embedded_worker.py")]
+            self.node.prefix = [sys.executable, self._workload.worker]
             self.node.variables["TURNSTILE_BIN"] = str(BINARY)
         self.restarts += self.started_at is not None
         self.started_at = time.monotonic()
@@ -208,12 +214,19 @@ class RunningPod(NodeCalls):
                 "lastState": _TERMINATED if is_node and has_run and state == _WAITING else {},
             }
 
+        if self._readiness.get("status") != str(self.is_ready):
+            now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+            self._readiness = {
+                "type": "Ready",
+                "status": str(self.is_ready),
+                "lastTransitionTime": now,
+            }
         of_init = _TERMINATED if has_run else _RUNNING
         works = self._has_started or (self._reported or {}).get("phase") == "Running"
         status = {
             "phase": "Succeeded" if is_last else "Running" if works else "Pending",
             "podIP": self.ip,
-            "conditions": [{"type": "Ready", "status": str(self.is_ready)}],
+            "conditions": [self._readiness],
             "initContainerStatuses": [
                 of(it, of_init) for it in self.spec.get("initContainers", [])
             ],

@@ -40,6 +40,8 @@ class Workload(Cluster[RunningPod]):
         """The binaries of images other than today's."""
         self.source = ROOT
         """The checkout with the manifests."""
+        self.worker = ROOT / "tests/kubernetes/embedded_worker.py"
+        """The program of a container that embeds its node."""
         self.may_start = True
         """That of the pods which are created next."""
         self.pod = {"containers": [{"name": "worker", "image": "worker"}]}
