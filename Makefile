@@ -12,7 +12,7 @@ include $(TOPICS:%=.config/make/%.mk)
 
 DEMO_FLAGS ?=
 
-MAIN_TARGETS := cluster status logs kill restart stop demo test test-long test-clients quick verify fix generate dist help-all
+MAIN_TARGETS := cluster status logs kill restart stop demo test test-long test-clients quick verify fix generate dist release-check help-all
 
 # Lists the targets whose names match a pattern.
 list_targets = awk -F ':.*\#\# ' '/^\#\#@ / { group = gap substr($$0, 5) "\n" } \
@@ -79,13 +79,13 @@ stop: ## End the cluster
 ##@ The demo
 
 .PHONY: demo
-demo: toolchain ## Run the demo against a platform that counts (DEMO_FLAGS="--seconds 60"; DEMO_FLAGS="--kill majority" shows healing; DEMO_FLAGS=--ui the page)
+demo: toolchain ## Run the demo against a platform that counts (DEMO_FLAGS="--seconds 60"; DEMO_FLAGS="--kill majority" shows healing; DEMO_FLAGS=--ui the web UI)
 	@program="$$(deploy/program.sh $(BUILD_BINARY))" && "$$program" demo $(DEMO_FLAGS)
 
 .PHONY: picture
-picture: toolchain ## Run the demo and draw its result for the README
+picture: toolchain ## Run the demo and draw its result for the README (TURNSTILE_BIN=target/dist/turnstile)
 	@[ -x target/picture/bin/python ] || { python3 -m venv target/picture && target/picture/bin/pip install -q --disable-pip-version-check rich==14.1.0; }
-	@program="$$(deploy/program.sh $(BUILD_BINARY))" && CLICOLOR_FORCE=1 "$$program" demo $(DEMO_FLAGS) > target/demo.txt
+	@program="$(or $(TURNSTILE_BIN),$$(deploy/program.sh $(BUILD_BINARY)))" && CLICOLOR_FORCE=1 "$$program" demo $(DEMO_FLAGS) > target/demo.txt
 	@target/picture/bin/python deploy/picture.py < target/demo.txt > deploy/demo.svg
 
 .PHONY: connectors-worker
@@ -100,17 +100,38 @@ test: toolchain ## Test every guarantee: the engine, the simulator, real cluster
 
 .PHONY: test-long
 test-long: toolchain ## Run the long forms: all tests that .ci/run leaves out or shortens (FORMS="sim chaos"; needs an idle machine)
-	@.config/make/budget.sh "make test-long" 600 $(MAKE) --no-print-directory long-forms
+	@.config/make/budget.sh "make test-long" 660 $(MAKE) --no-print-directory long-forms
 
 ##@ Releases
 
+NOTICES := target/dist/THIRD-PARTY-NOTICES.txt
+
+.PHONY: notices
+notices: toolchain $(NOTICES_TOOL) ## Write the third-party notices of the release binary, in target/dist
+	@PATH="$(abspath $(dir $(NOTICES_TOOL))):$$PATH" deploy/packages/notices.py "$(NOTICES)"
+
 .PHONY: dist
-dist: toolchain target/dist/turnstile ## Build the packages of a release for this platform, in target/packages
+dist: toolchain notices target/dist/turnstile ## Build the packages of a release for this platform, in target/packages
 	@rm -rf target/packages
-	@deploy/packages/build.sh target/dist/turnstile target/packages
+	@deploy/packages/build.sh target/dist/turnstile "$(NOTICES)" target/packages
 	@ls -sh target/packages
 
-IMAGE ?= turnstile:$(shell awk -F '"' '/^version = / { print $$2; exit }' Cargo.toml)
+.PHONY: dist-sources
+dist-sources: toolchain ## Collect the sources that must be published with the Linux packages, in target/sources
+	@deploy/packages/sources.sh "$(NOTICES)" target/sources
+	@ls -sh target/sources
+
+.PHONY: release-check
+release-check: toolchain known-forms $(if $(TURNSTILE_BIN),test-clients-binary,target/dist/turnstile) ## Run every long form that has not passed yet against the binary of a release (FORMS="sim chaos" repeats these)
+	@TURNSTILE_BIN="$(abspath $(or $(TURNSTILE_BIN),target/dist/turnstile))" TURNSTILE_TEST_STRICT=1 WITH_KUBERNETES=1 \
+		$(call release_check,run)
+
+.PHONY: release-table
+release-table: ## Print the results of release-check, and run nothing
+	@$(call release_check,table)
+
+VERSION := $(shell awk -F '"' '/^version = / { print $$2; exit }' Cargo.toml)
+IMAGE ?= turnstile:$(VERSION)
 ENGINE ?= $(shell for engine in docker podman buildah; do $$engine info >/dev/null 2>&1 && echo $$engine && break; done)
 
 .PHONY: image

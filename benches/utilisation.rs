@@ -75,7 +75,7 @@ enum Api {
 
 fn main() {
     machine::print_size();
-    let this = env!("CARGO_BIN_EXE_turnstile").to_owned();
+    let this = support::binary().display().to_string();
     let baseline = std::env::var("BASELINE").ok().map(|path| ("baseline", path));
     let builds: Vec<_> = baseline.into_iter().chain([("this build", this)]).collect();
     // As in `cargo bench --features benchmarks --bench utilisation -- "10 per"`. Cargo adds flags.

@@ -25,11 +25,11 @@ test-frameworks: test-clients-binary clients/python/.venv/installed typescript-c
 PAGE_TESTS = TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node $(TYPESCRIPT)/build/test/support/run.js
 
 .PHONY: test-page
-test-page: test-clients-binary tests/ui/node_modules/installed $(TYPESCRIPT_TESTS) ## Test the page in Chromium, with real nodes (TURNSTILE_TEST_LONG=1 also measures its cost)
+test-page: test-clients-binary tests/ui/node_modules/installed $(TYPESCRIPT_TESTS) ## Test the web UI in Chromium, with real nodes (TURNSTILE_TEST_LONG=1 also measures its cost)
 	$(PAGE_TESTS) tests/ui/*.test.js
 
 .PHONY: screenshots
-screenshots: test-clients-binary tests/ui/node_modules/installed $(TYPESCRIPT_TESTS) ## Take pictures of the page, wide and narrow, light and dark, in target/screenshots
+screenshots: test-clients-binary tests/ui/node_modules/installed $(TYPESCRIPT_TESTS) ## Take pictures of the web UI, wide and narrow, light and dark, in target/screenshots
 	TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node tests/ui/screenshots.js target/screenshots
 
 PLATFORM_TESTS = cd tests/platforms && $(PYTEST)
@@ -67,14 +67,14 @@ test-install: toolchain test-clients-binary clients/python/.venv/installed $(TYP
 UPGRADE_TESTS = cd tests/upgrade && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" $(PYTHON_TOOLS)/pytest -k "$(ONLY)"
 
 .PHONY: test-upgrade
-test-upgrade: toolchain test-clients-binary clients/python/.venv/installed typescript-client ## Test with former releases: their data, nodes, clients and names (ONLY=rolling)
+test-upgrade: toolchain test-clients-binary clients/python/.venv/installed typescript-client ## Test with previous releases: their data, nodes, clients and names (ONLY=rolling)
 	$(UPGRADE_TESTS) -n 4
 
 .PHONY: test-upgrade-timed
-test-upgrade-timed: test-clients-binary clients/python/.venv/installed ## Compare the JSON of the demo with that of former releases, on an idle machine
+test-upgrade-timed: test-clients-binary clients/python/.venv/installed ## Compare the JSON of the demo with that of previous releases, on an idle machine
 	$(UPGRADE_TESTS) -m timed
 
-# The tests of former releases bound real time, so they run one after the other.
+# The tests of previous releases bound real time, so they run one after the other.
 .PHONY: upgrades
 upgrades: toolchain $(BINARY) clients/python/.venv/installed typescript-client $(TEMPORAL) ## The long form: build every release, and run all tests that their clients had (ONLY=758cafa)
 	export TURNSTILE_TEST_LONG=1 && $(UPGRADE_TESTS) -m "timed or not timed"

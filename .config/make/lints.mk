@@ -67,7 +67,7 @@ lint-workflows: $(WORKFLOW_TOOLS)/installed ## Check the GitHub workflows (needs
 	$(WORKFLOW_TOOLS)/bin/actionlint -shellcheck $(WORKFLOW_TOOLS)/bin/shellcheck .github/workflows/*.yml
 
 .PHONY: fix
-fix: toolchain ## Format, and apply what clippy can mend
+fix: toolchain ## Format, and apply what clippy can fix
 	$(CARGO) clippy $(LINT_FLAGS) --all-targets --fix --allow-dirty --allow-staged
 	cargo fmt --all
 
@@ -87,7 +87,7 @@ lint-typescript-client: $(TYPESCRIPT_DIST) $(TYPESCRIPT)/examples/node_modules/i
 PAGE_TOOLS := tests/ui/node_modules/.bin
 
 .PHONY: lint-page
-lint-page: tests/ui/node_modules/installed ## Check the formatting, types and lints of the page at /ui
+lint-page: tests/ui/node_modules/installed ## Check the formatting, types and lints of the web UI at /ui
 	$(PAGE_TOOLS)/prettier --config clients/typescript/.prettierrc.json --check \
 		'src/server/api/http/ui/*.{js,css,html}' '!**/uplot.*' 'tests/ui/**/*.js'
 	$(PAGE_TOOLS)/tsc -p tests/ui

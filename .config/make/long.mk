@@ -1,4 +1,5 @@
-# What `make test-long` runs. docs/internals/contributing.md says which of these a change needs.
+# What `make test-long` and `make release-check` run. docs/internals/contributing.md says which of
+# these a change needs.
 
 # These take a few minutes each.
 WHOLE_SUITES := lint test-slow test-timed instructions test-clients test-upgrade deploy-check test-kubernetes
@@ -6,21 +7,28 @@ WHOLE_SUITES := lint test-slow test-timed instructions test-clients test-upgrade
 # These have larger sizes, more seeds, other versions, or bounds on time.
 LONG_FORMS := test-large model sim limits progress days mutants failover chaos fleet time-bounds \
 	margins platforms budgets holders connectors-worker same-result conformance-mutants \
-	kubernetes upgrades test-install jobs backlogs batching fuzz
+	kubernetes upgrades test-install jobs backlogs batching fuzz soak
 
 .PHONY: test-large
 test-large: binary
 	TURNSTILE_TEST_LONG=1 $(MAKE) --keep-going CI_TESTS= test-untimed test-slow instructions \
 		test-clients-python test-clients-typescript test-sdks test-frameworks test-page
 
-# Each form has a make of its own, because some leave another binary in target/debug.
-.PHONY: long-forms
-long-forms: export PATH := $(PATH):$(abspath target/programs/usr/sbin):$(abspath target/programs/usr/bin)
-long-forms:
+.PHONY: known-forms
+known-forms:
 	@for form in $(FORMS); do \
 		grep -q "^$$form:" $(MAKEFILE_LIST) || \
 			{ echo "make: '$$form' is not a long form: choose from $(WHOLE_SUITES) $(LONG_FORMS)" >&2; exit 2; }; \
 	done
+
+long-forms release-check: export PATH := $(PATH):$(abspath target/programs/usr/sbin):$(abspath target/programs/usr/bin)
+
+# Each version has results of its own, so no release inherits those of the previous one.
+release_check = .config/make/release_check.sh $(1) target/release-check/$(VERSION) $(WHOLE_SUITES) $(LONG_FORMS)
+
+# Each form has a make of its own, because some leave another binary in target/debug.
+.PHONY: long-forms
+long-forms: known-forms
 	@failed=; for form in $(or $(FORMS),$(WHOLE_SUITES) $(LONG_FORMS)); do \
 		echo "=== make $$form"; \
 		$(MAKE) -j1 binary $$form || failed="$$failed $$form"; \

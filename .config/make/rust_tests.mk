@@ -1,7 +1,7 @@
 ##@ Tests in Rust
 
 # A test is part of `make test` unless its path contains one of the texts below.
-# docs/internals/testing.md says what covers the subject of each long test in the faster tiers.
+# docs/internals/testing.md says when a test belongs in a slower tier.
 
 # These wait for long, but check faults that users have met. .ci/run adds them: `make test CI_TESTS=`.
 CI_TESTS := \

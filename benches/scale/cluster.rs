@@ -6,9 +6,7 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 
-use crate::support::{
-    ServerProcess, Tool, eventually, free_addresses, remove_settings, start_proxy, turnstile,
-};
+use crate::support::{ServerProcess, Tool, eventually, free_addresses, start_proxy, turnstile};
 
 /// How long jemalloc takes to return freed memory to the system.
 pub(crate) const MEMORY_DECAY: Duration = Duration::from_secs(12);
@@ -146,17 +144,8 @@ fn data(home: &Path, index: usize) -> PathBuf {
     home.join(index.to_string())
 }
 
-/// The program that is measured.
-pub(crate) fn program() -> Command {
-    let mut command =
-        std::env::var_os("TURNSTILE_BIN").map_or_else(|| turnstile(&[]), Command::new);
-    remove_settings(&mut command);
-    command
-}
-
-/// The command that starts a single node.
 fn node(home: &Path, index: usize) -> Command {
-    let mut command = program();
+    let mut command = turnstile(&[]);
     command.args(["node", "--listen", "127.0.0.1:0", "--log", "error", "--data"]);
     command.arg(data(home, index));
     command

@@ -3,8 +3,8 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use crate::cluster::{Cluster, program};
-use crate::support::{Tool, remove_settings};
+use crate::cluster::Cluster;
+use crate::support::{Tool, remove_settings, turnstile};
 
 const ROUNDS: usize = 3;
 const LOAD: &str = "load scale/commit --limit 1000/60s --connections 10000 --seconds 4 --json";
@@ -13,7 +13,7 @@ const LOAD: &str = "load scale/commit --limit 1000/60s --connections 10000 --sec
 const CASES: [(u32, u32); 5] = [(200, 0), (1000, 0), (1000, 2000), (200, 10_000), (1000, 10_000)];
 
 pub(crate) async fn measure() {
-    let mut programs = vec![("this", program().get_program().to_owned())];
+    let mut programs = vec![("this", turnstile(&[]).get_program().to_owned())];
     programs.extend(std::env::var_os("BEFORE").map(|path| ("before", path)));
     println!("\nThree nodes on disk, medians of {ROUNDS} rounds (target: 0.15 cores at 1000/s):");
     println!(
@@ -46,7 +46,7 @@ pub(crate) async fn measure() {
 
 /// The median and the 99th percentile of the waits in milliseconds, and the cores of a node.
 fn sample(cluster: &Cluster, rate: u32) -> [f64; 3] {
-    let mut load = program();
+    let mut load = turnstile(&[]);
     load.args(LOAD.split(' ')).args(["--concurrency", "200", "--rate", &rate.to_string()]);
     load.args(cluster.nodes.iter().flat_map(|node| ["--node", &node.url]));
     let (began, used_before) = (Instant::now(), cluster.processor_time());

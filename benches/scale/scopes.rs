@@ -8,8 +8,9 @@ use turnstile::engine::rate::Limits;
 use turnstile::engine::scope::{Scope, ScopeName, Scoping, Tenant};
 use turnstile::engine::throttle::Acquire;
 
-use crate::cluster::{Cluster, program};
+use crate::cluster::Cluster;
 use crate::owner::{Owner, exact_limit, request};
+use crate::support::turnstile;
 
 const SIZES: [usize; 3] = [100, 1_000, 100_000];
 const GRANTS: usize = 400_000;
@@ -195,7 +196,7 @@ async fn measure_cluster() {
              --concurrency 512 --json --node {} {flags}",
             nodes.join(",")
         );
-        let output = program().args(load.split_whitespace()).output().unwrap();
+        let output = turnstile(&[]).args(load.split_whitespace()).output().unwrap();
         assert!(output.status.success(), "{output:?}");
         let report: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
         println!("{name:<26}{:>8.0}", report["grantsPerSecond"].as_f64().unwrap());

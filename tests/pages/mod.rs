@@ -12,7 +12,9 @@ use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
 
-use crate::support::{ServerProcess, answer, memory_node, remove_settings, temporary_directory};
+use crate::support::{
+    ServerProcess, TEST_BUILD, answer, binary, memory_node, remove_settings, temporary_directory,
+};
 
 /// Folders with what was built or installed. Their pages are not ours.
 const NOT_OURS: [&str; 4] = ["target", "node_modules", "build", "dist"];
@@ -70,10 +72,6 @@ fn root() -> &'static Path {
 
 fn read(path: &str) -> String {
     std::fs::read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
-}
-
-fn binary() -> PathBuf {
-    PathBuf::from(env!("CARGO_BIN_EXE_turnstile"))
 }
 
 /// The blocks of a language in a page, without their fences.
@@ -137,7 +135,8 @@ fn every_example_runs() {
 fn run_examples(files: impl IntoIterator<Item = PathBuf>) {
     let node = ServerProcess::start(&mut memory_node());
     for file in files {
-        let example = binary().parent().unwrap().join("examples").join(file.file_stem().unwrap());
+        let example =
+            Path::new(TEST_BUILD).with_file_name("examples").join(file.file_stem().unwrap());
         assert!(example.exists(), "{example:?} is missing; build it with cargo test");
         let nodes = node.address().to_string();
         let run =

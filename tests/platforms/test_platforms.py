@@ -13,6 +13,7 @@ The short form kills the leaders once, and waits until each budget is spent agai
 from __future__ import annotations
 
 import math
+import subprocess
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, suppress
@@ -21,7 +22,7 @@ from datetime import datetime
 from pathlib import Path
 
 import pytest
-from harness import IS_LONG, MEASUREMENTS, PATIENCE, Cluster, NodeProcess, wait_until
+from harness import BINARY, IS_LONG, MEASUREMENTS, PATIENCE, ROOT, Cluster, NodeProcess, wait_until
 from vendors.limits import LIMITS, PACIFIC
 from vendors.meters import Meter, Quota
 
@@ -69,7 +70,12 @@ def start_cluster(directory: Path, offset: int) -> Cluster:
         "FAKETIME": f"{offset:+d}",
         "FAKETIME_DONT_FAKE_MONOTONIC": "1",
     }
-    return Cluster.start(directory, variables=variables)
+    # The static binary of a release would ignore the library.
+    is_dynamic = (
+        b"libc.so" in subprocess.run(["ldd", BINARY], capture_output=True, check=False).stdout
+    )
+    program = BINARY if is_dynamic else ROOT / "target/debug/turnstile"
+    return Cluster.start(directory, variables=variables, program=program)
 
 
 def wait_for_a_burst(accounts: Sequence[Account]) -> None:

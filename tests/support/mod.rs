@@ -50,7 +50,8 @@ pub(crate) use platform::{call_platform, start_platform};
 pub(crate) use polling::{Polling, eventually, wait_until};
 pub(crate) use ports::free_addresses;
 pub(crate) use process::{
-    KillOnDrop, raise_descriptor_limit, remove_settings, send_signal, test_again, turnstile,
+    KillOnDrop, TEST_BUILD, binary, raise_descriptor_limit, remove_settings, send_signal,
+    test_again, turnstile,
 };
 pub(crate) use requests::{acquire_request, try_request};
 pub(crate) use server::Server;

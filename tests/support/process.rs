@@ -1,12 +1,22 @@
 //! The binary, and processes that end with their test.
 
+use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
+/// The binary that Cargo has built with the tests. The examples are in a folder beside it.
+pub(crate) const TEST_BUILD: &str = env!("CARGO_BIN_EXE_turnstile");
+
+/// The binary under test: that of `TURNSTILE_BIN`, or else the test build.
+pub(crate) fn binary() -> PathBuf {
+    let named = std::env::var_os("TURNSTILE_BIN").filter(|path| !path.is_empty());
+    named.map_or_else(|| TEST_BUILD.into(), |path| std::path::absolute(path).unwrap())
+}
+
 /// The binary with these arguments.
 pub(crate) fn turnstile(args: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_turnstile"));
+    let mut command = Command::new(binary());
     remove_settings(&mut command);
     command.args(args).stdin(Stdio::null());
     command

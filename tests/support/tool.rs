@@ -67,7 +67,12 @@ impl Tool {
 
     /// The same command with its environment, started by this tool and without input.
     pub(crate) fn wrap(&self, inner: &Command) -> Command {
-        let words = self.0.iter().map(OsStr::new).chain([inner.get_program()]);
+        // The static binary of a release would ignore the library.
+        let preloads = self.0.iter().any(|word| word.starts_with("LD_PRELOAD="));
+        let needs_test_build = preloads && inner.get_program() == super::binary();
+        let program =
+            if needs_test_build { super::TEST_BUILD.as_ref() } else { inner.get_program() };
+        let words = self.0.iter().map(OsStr::new).chain([program]);
         let words: Vec<&OsStr> = words.chain(inner.get_args()).collect();
         let mut command = Command::new(words[0]);
         command.args(&words[1..]).stdin(Stdio::null());
