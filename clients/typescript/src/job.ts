@@ -37,7 +37,7 @@
  *   wait long between calls (`jobs/admission.ts`).
  *
  * Promises: a run that Turnstile has interrupted never ends as a success, even if user code catches
- * the error.
+ * the error, unless that code calls `dismissDeferral`.
  * Must not: depend on a job framework. Only `dismissDeferral` is part of the public API.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
@@ -74,6 +74,7 @@ export interface JobOptions<P = unknown> extends WaitPolicy {
   readonly cancellation?: AbortSignal | undefined;
   /** Watches the calls that have the niceness of the job. */
   readonly causeWatcher?: CauseWatcher | undefined;
+  /** Whether the user accepts deferrals after a granted call, which the next run repeats. */
   readonly deferEagerly?: boolean | undefined;
   /** The stored handover of the previous run. */
   readonly handover?: unknown;

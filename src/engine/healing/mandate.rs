@@ -337,9 +337,7 @@ impl<A: Ord + Clone> Mandate<A> {
         }
         let rules = Renewal { view, predecessor: &self.predecessor };
         let until = match view.records {
-            Some(_) if view.lists_own() || !self.was_listed => {
-                rules.by_majority().max(rules.by_all())
-            }
+            Some(_) if view.lists_own() || !self.was_listed => rules.by_half().max(rules.by_all()),
             Some(_) => rules.by_all(),
             // The first node may not be listed until it is ready, and readiness needs a mandate.
             None => rules.by_all().filter(|_| raft.is_only_voter),

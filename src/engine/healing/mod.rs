@@ -19,16 +19,18 @@
 //!
 //! # How a cluster is replaced
 //!
-//! 1. Each replica renews the mandate while at least half of the listed addresses are cleared, or,
-//!    without fresh records, while all known addresses are cleared. When renewals fail, the mandate
-//!    expires after a few seconds plus the *delay* (`heal_delay`), which bridges ordinary outages.
+//! 1. Each replica renews the mandate while at least half of the listed addresses are cleared, or
+//!    while all known addresses are cleared, which needs no fresh records. When renewals fail, the
+//!    mandate expires after a few seconds plus the *delay* (`heal_delay`), which bridges ordinary
+//!    outages.
 //! 2. A node abandons a cluster that has not granted for [`ABANDON_AFTER`], and cannot elect a
 //!    leader.
 //! 3. When most listed nodes have abandoned the cluster or have no cluster, the node with the
-//!    longest log founds the successor. The other nodes join as new nodes.
+//!    most up-to-date log founds the successor. The other nodes join as new nodes.
 //! 4. The successor acquires a mandate after keeping that majority for longer than the old mandate
 //!    can last. Evidence that the old nodes have stopped ([`Predecessor`]) shortens the wait.
-//! 5. The ledger then makes the cold-start wait, which covers charges that the inherited log lacks.
+//! 5. The inherited log may lack the last charges, so each limit then grants nothing for its
+//!    window, up to `cold_start_hold`. This time is the *cold-start wait*.
 //!
 //! An empty cluster may also have an unseen predecessor. Such a cluster gets a mandate early, but
 //! stays on *probation*, which postpones the cold-start wait until any predecessor has stopped.
@@ -49,7 +51,8 @@
 //! each found a successor, at most one successor collects a majority.
 //!
 //! Promises: two clusters never hold a mandate at the same time, unless one cluster is on
-//! probation. `docs/internals/healing.md` has the argument, the assumptions and the exceptions.
+//! probation or was forced by an operator. `docs/internals/healing.md` has the argument, the
+//! assumptions and the exceptions.
 //! Must not: look up names, ping, or change a node's storage.
 
 mod acquisition;

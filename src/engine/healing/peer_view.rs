@@ -93,7 +93,8 @@ pub struct Report {
     pub incarnation: Incarnation,
     /// The cluster that the node belongs to, if any. A node with a cluster is called *bound*.
     pub cluster: Option<ClusterId>,
-    /// Whether the node has the log and belongs to a cluster that grants.
+    /// Whether the node has the log and belongs to a working cluster, which may still be on
+    /// probation.
     pub serves: bool,
     /// Whether the node has announced that it is shutting down.
     pub is_leaving: bool,

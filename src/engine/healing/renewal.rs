@@ -13,9 +13,9 @@ pub(super) struct Renewal<'a, A> {
 }
 
 impl<A: Ord> Renewal<'_, A> {
-    /// The quorum rule: another cluster needs more than half of the listed nodes, which is
+    /// The main rule: another cluster needs more than half of the listed nodes, which is
     /// impossible while half of the listed addresses are cleared.
-    pub(super) fn by_majority(&self) -> Option<Timestamp> {
+    pub(super) fn by_half(&self) -> Option<Timestamp> {
         let (view, records) = (self.view, self.view.records?);
         let mut cleared: Vec<Timestamp> =
             view.listed().filter_map(|address| self.cleared_at(address)).collect();

@@ -329,9 +329,9 @@ fn is_replaced_by_force<A: Ord>(view: &PeerView<'_, A>) -> bool {
 fn has_successor<A: Ord>(view: &PeerView<'_, A>) -> bool {
     let own = view.own;
     let is_healed = |other: Report| {
-        let has_longer_ledger =
+        let is_successor =
             other.healing.gathers && other.healing.log_index() >= own.healing.log_index();
-        view.is_foreign(&other) && other.healing.heals && (other.serves || has_longer_ledger)
+        view.is_foreign(&other) && other.healing.heals && (other.serves || is_successor)
     };
     own.healing.heals && view.listed_reports().any(is_healed)
 }
@@ -351,7 +351,8 @@ fn choose_successor<A: Ord>(view: &PeerView<'_, A>) -> Option<NodeId> {
     (best.log.index > LogPosition::EMPTY.index).then_some(best.id.0)
 }
 
-/// A possible successor. Within one cluster, the longest log wins, and the lowest id breaks a tie.
+/// A possible successor. Within one cluster, the most up-to-date log wins, by term and then
+/// by index. The lowest id breaks a tie.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Candidate {
     log: LogPosition,

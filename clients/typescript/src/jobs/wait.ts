@@ -96,7 +96,10 @@ export class Wait {
     this.#forceAt = this.#beganAt + (Math.min(...seconds) * 1000) / 2;
   }
 
-  /** Cancels and resends the request, because the patience has changed or an offer is available. */
+  /**
+   * Cancels and resends the request, because the patience has changed or an offer is available.
+   * Does nothing for a first call with finite patience, or if the caller has bounded the wait.
+   */
   resend(): void {
     this.#current?.abort(RESEND);
   }

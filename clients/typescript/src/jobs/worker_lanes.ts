@@ -64,7 +64,7 @@ export class WorkerLanes {
     this.#forgetIfUnused(lane);
   }
 
-  /** Counts a member against the waiting capacity. Not called for requests with no patience. */
+  /** Counts a member against the waiting capacity. Not called for requests with patience 0. */
   countAsWaiting(member: LaneMember): void {
     member.lane.longWaiters.add(member);
     this.#longWaiters.add(member);

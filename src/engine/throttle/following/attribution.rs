@@ -10,9 +10,10 @@
 //!    look like a burst budget.
 //! 3. **Other size.** While the budget in force is being reported, another size is a second budget,
 //!    unless that size takes over the count of our calls, as after a change of the plan.
-//! 4. **Sudden end.** A reading that unexpectedly leaves no capacity must be repeated.
+//! 4. **Sudden end.** A reading that unexpectedly leaves no capacity must come twice in a row, or
+//!    five times if its size is lower. A first reading with the stated size is exempt.
 //!
-//! A reading that a caller has stated needs no check, because that caller has chosen the figures.
+//! A reading that a caller passes as figures, instead of as headers, skips these checks.
 
 use std::time::Duration;
 
@@ -42,15 +43,15 @@ const CONVINCING_SERIES: u32 = 5;
 /// A backlog pauses for one window between two bursts, so a budget is missed only after two.
 const MISSED_AFTER_WINDOWS: u32 = 2;
 
-/// A reading must count at least this part of our calls. The rest may have failed on their way, or
+/// A reading must count at least 1/N of our calls. The rest may have failed on their way, or
 /// may have been estimated too high.
 pub(super) const COUNTED_PART: i64 = 2;
 
 /// Whether the ignored readings of a budget show that the stated limit should apply again. `used`
 /// is what the limit counts.
 ///
-/// The end of a higher count can leave the window overfull, which keeps further readings away. So
-/// that step needs more evidence than the end of a lower count.
+/// Withdrawing a higher count can leave the use above the stated limit, which stops calls and thus
+/// readings. So that step needs more evidence than withdrawing a lower count.
 pub(super) fn is_wrong(budget: &Budget, limit: &RateLimit, now: LedgerTime, used: u64) -> bool {
     let (stated, Some(last)) = (limit.request_count(), budget.ignored.first()) else {
         return false;
@@ -165,8 +166,10 @@ impl Revision<'_> {
         {
             return Ok(());
         }
+        // An `in_a_row` of 0 means that the size in force was reported since the other size was.
         let alternates =
             before.is_some_and(|it| it.in_a_row == 0 || it.reason == Reason::SecondBudget);
+        // A lower size can stop the connection, so a lack of contrary evidence is not enough.
         let is_lower = reading.limit < limit.request_count();
         let is_proven = !is_lower || keeps_calls && self.continues(previous, budget);
         if alternates || counted < expected || !is_proven {

@@ -1,4 +1,5 @@
-//! What the owner does for the limits of one account that follow their platform.
+//! Adjusts the limits of one account to the *budgets* (quotas) that the platform reports in its
+//! responses. The *stated* limit is the limit that the user has configured.
 //!
 //! ```text
 //! grant ──► calls ──► report ──► attribution ──► budget in the mirror ──► proposal ──► ledger
@@ -7,11 +8,15 @@
 //! ```
 //!
 //! A *reading* is the size and the remainder of a budget, as one response reports them. The reading
-//! is outdated when it arrives, so `calls` keeps the grants around its call, and `revision` brings
-//! it up to date. `attribution` checks that it describes the right budget, and `tracker` stores the
-//! result. `view` decides which calls have capacity.
+//! lacks the calls that were made since, so `calls` keeps the recent grants, and `revision`
+//! subtracts them. `attribution` checks that the reading describes the right budget, with the
+//! evidence of `history`, and `tracker` stores the result. `view` decides which calls have
+//! capacity.
 //!
-//! Only the owner has trackers. A new owner starts from the budgets in the ledger.
+//! A budget's size replaces the stated count. With `Authority::Restricts` the remainder can only
+//! delay calls, and with `Authority::Decides` the remainder also admits calls beyond that count.
+//!
+//! Only the connection's owner has trackers. A new owner starts from the budgets in the ledger.
 
 mod attribution;
 mod calls;

@@ -1,7 +1,7 @@
 //! The owner's state for one budget: recent grants, the opening probe, and unsent changes.
 //!
-//! Promises: an ignored reading never restricts a limit. It can only withdraw a budget, after which
-//! the stated limit applies.
+//! Promises: the figures of an ignored reading never apply. Ignored readings can only cause a
+//! second probe, or withdraw the budget in force, after which the stated limit applies.
 
 use std::num::NonZeroU32;
 use std::time::Duration;

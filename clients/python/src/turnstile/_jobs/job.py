@@ -148,6 +148,7 @@ class Job:
         first calls.
         """
         self.defers_eagerly = False
+        """Whether the user accepts deferrals after a granted call, which the next run repeats."""
         self.brief_wait_seconds = math.inf
         """A call waits longer than this time only to avoid a deferral. The deferral would have come
         before any longer timeout, so such a timeout is suspended, and a cancellation during the
