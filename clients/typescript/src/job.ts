@@ -74,7 +74,7 @@ export interface JobOptions<P = unknown> extends WaitPolicy {
   readonly cancellation?: AbortSignal | undefined;
   /** Watches the calls that have the niceness of the job. */
   readonly causeWatcher?: CauseWatcher | undefined;
-  /** Whether the user accepts deferrals after a granted call, which the next run repeats. */
+  /** Whether the user accepts repeated and reordered calls, to free worker slots. */
   readonly deferEagerly?: boolean | undefined;
   /** The stored handover of the previous run. */
   readonly handover?: unknown;

@@ -148,7 +148,7 @@ class Job:
         first calls.
         """
         self.defers_eagerly = False
-        """Whether the user accepts deferrals after a granted call, which the next run repeats."""
+        """Whether the user accepts repeated and reordered calls, to free worker slots."""
         self.brief_wait_seconds = math.inf
         """A call waits longer than this time only to avoid a deferral. The deferral would have come
         before any longer timeout, so such a timeout is suspended, and a cancellation during the
