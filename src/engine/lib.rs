@@ -53,6 +53,7 @@ pub mod healing;
 pub mod health;
 pub mod hold;
 pub mod ignored;
+mod incremental_drop;
 pub mod invalid;
 pub mod key;
 mod key_map;
@@ -75,7 +76,6 @@ pub mod ring;
 pub mod scope;
 pub mod session;
 pub mod shard;
-mod shedding;
 #[doc(hidden)]
 pub mod shown;
 pub mod spelling;

@@ -64,7 +64,7 @@ impl<T> PagedSlab<T> {
     }
 
     /// Frees one page, after which the slab is of no use. Returns whether only the first is left.
-    pub(crate) fn shed(&mut self) -> bool {
+    pub(crate) fn free_step(&mut self) -> bool {
         self.further.as_mut().is_none_or(|further| further.pages.pop().is_none())
     }
 
@@ -126,7 +126,7 @@ impl<T> PagedTable<T> {
     }
 
     /// Frees one page. Returns whether none is left.
-    pub(crate) fn shed(&mut self) -> bool {
+    pub(crate) fn free_step(&mut self) -> bool {
         self.0.pop();
         self.0.is_empty()
     }

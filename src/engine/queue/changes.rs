@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::ops::Range;
 
-use super::{Lane, MAX_PER_STEP, Queue, SlabIndex};
+use super::{MAX_PER_STEP, Queue, SlabIndex, WaiterList};
 
 /// The indexes at which a waiter has come, left, moved or was suspended. Boxed, and `None` unless
 /// they are wanted, because most queues have no other order.
@@ -29,7 +29,7 @@ impl Changes {
 impl<T> Queue<T> {
     /// Begins to record changes. All waiters count as changed.
     pub fn record_changes(&mut self) {
-        let all = self.lanes.values().chain(self.suspended.values()).flat_map(Lane::iter);
+        let all = self.lists.values().chain(self.suspended.values()).flat_map(WaiterList::iter);
         let unread = if self.len() > MAX_PER_STEP {
             Unread { initial: self.indexes(), noted: VecDeque::new() }
         } else {

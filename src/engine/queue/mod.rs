@@ -4,33 +4,33 @@
 //! at most once; [`Queue::remove`] takes a waiter out of every index at once. Must not: know why a
 //! request waits, or how its answer is sent (`T` belongs to the owner).
 //!
-//! Waiters are stored in a slab. One lane per niceness lists their slab indexes in arrival order,
+//! Waiters are stored in a slab. One list per niceness lists their slab indexes in arrival order,
 //! and a hash table finds them by request id. Insertion and removal at the front take constant
-//! time; removal from the middle searches one lane. Lanes and hash table hold only numbers, and the
+//! time; removal from the middle searches one list. Lists and hash table hold only numbers, and the
 //! slab reuses the index that was freed last, so that decisions stay in the CPU caches even if the
 //! queue does not fit.
 //!
 //! A suspended waiter (see `suspended`) stays in the slab and the hash table, but not in the order.
 
 mod changes;
-mod lane;
-mod place;
+mod position;
 mod renumbering;
 mod requests;
 mod returning;
 mod suspended;
 mod waiter;
+mod waiter_list;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use self::changes::Changes;
-pub(crate) use self::lane::Lane;
-pub use self::place::Place;
+pub use self::position::QueuePosition;
 pub use self::renumbering::Renumbering;
 use self::requests::Requests;
 pub(crate) use self::returning::Age;
 pub use self::waiter::{Patience, Waiter};
+pub(crate) use self::waiter_list::WaiterList;
 use crate::cost::Cost;
 use crate::fault::Fault;
 use crate::grant::{ArrivalNumber, Attempt, RequestId, Sequence};
@@ -39,10 +39,10 @@ use crate::rate::Niceness;
 use crate::terms::Terms;
 use crate::time::Timestamp;
 
-/// How many empty lanes are kept, so that a queue that empties and fills again allocates nothing.
-const MAX_EMPTY_LANES: usize = 4;
+/// How many empty lists are kept, so that a queue that empties and fills again allocates nothing.
+const MAX_EMPTY_LISTS: usize = 4;
 
-/// A lane is in order of arrival, apart from the few that have waited elsewhere before.
+/// A list is in order of arrival, apart from the few that have waited elsewhere before.
 const MAX_SEARCHED_FOR_OLDEST: usize = 4096;
 
 /// The most waiters that one step visits. Work on all waiters of a longer queue is done in steps.
@@ -55,9 +55,9 @@ pub type SlabIndex = u32;
 #[derive(Debug)]
 pub struct Queue<T> {
     waiters: PagedSlab<Waiter<T>>,
-    lanes: BTreeMap<Niceness, Lane>,
-    /// Waiters that are skipped for now. Contains no empty lane.
-    suspended: BTreeMap<Niceness, Lane>,
+    lists: BTreeMap<Niceness, WaiterList>,
+    /// Waiters that are skipped for now. Contains no empty list.
+    suspended: BTreeMap<Niceness, WaiterList>,
     by_request: Requests,
     expiries: BTreeSet<(Timestamp, RequestId)>,
     /// The number of waiters with [`Patience::Never`].
@@ -71,7 +71,7 @@ impl<T> Queue<T> {
     pub fn new() -> Self {
         Self {
             waiters: PagedSlab::new(),
-            lanes: BTreeMap::new(),
+            lists: BTreeMap::new(),
             suspended: BTreeMap::new(),
             by_request: Requests::default(),
             expiries: BTreeSet::new(),
@@ -133,20 +133,20 @@ impl<T> Queue<T> {
         Some(reply)
     }
 
-    /// Adds a waiter at its place. Its request id must not be in the queue already.
+    /// Adds a waiter at its position. Its request id must not be in the queue already.
     ///
     /// # Panics
     /// If there are more than `u32::MAX` waiters.
     pub fn insert(&mut self, waiter: Waiter<T>) {
         let Waiter { request, terms: Terms { niceness, cost, .. }, patience, .. } = waiter;
-        let place = waiter.place();
+        let position = waiter.position();
         debug_assert!(self.find(request).is_none(), "a request id waits at most once");
         #[expect(clippy::expect_used, reason = "their memory alone would be 400 GB")]
         let index =
             SlabIndex::try_from(self.waiters.insert(waiter)).expect("at most u32::MAX waiters");
         let id_at = |other| self.waiters.get(other as usize).map(|other| other.request);
         self.by_request.insert(request, index, id_at);
-        self.lanes.entry(niceness).or_default().insert(place, index, cost);
+        self.lists.entry(niceness).or_default().insert(position, index, cost);
         self.changes.note(index);
         self.track_patience(request, patience);
     }
@@ -164,15 +164,17 @@ impl<T> Queue<T> {
 
     /// Removes the first waiter, or else the first suspended one.
     pub fn pop_any(&mut self) -> Option<Waiter<T>> {
-        self.remove_at(self.lanes.values().chain(self.suspended.values()).find_map(Lane::first)?)
+        self.remove_at(
+            self.lists.values().chain(self.suspended.values()).find_map(WaiterList::first)?,
+        )
     }
 
-    /// Takes the waiter at an index out of its lane, suspended or not.
+    /// Takes the waiter at an index out of its list, suspended or not.
     fn unlink(&mut self, index: SlabIndex) {
-        if let Some((niceness, place, cost)) = self.entry_of(index)
-            && !self.lanes.get_mut(&niceness).is_some_and(|lane| lane.remove(place, index, cost))
+        if let Some((niceness, position, cost)) = self.entry_of(index)
+            && !self.lists.get_mut(&niceness).is_some_and(|list| list.remove(position, index, cost))
         {
-            self.remove_suspended(niceness, place, index, cost);
+            self.remove_suspended(niceness, position, index, cost);
         }
     }
 
@@ -184,9 +186,9 @@ impl<T> Queue<T> {
     /// The waiter that is served next.
     #[must_use]
     pub fn first(&self) -> Option<&Waiter<T>> {
-        // Each grant asks several times, and an iterator over the lanes is slow to set up.
-        let of_first_lane = self.lanes.first_key_value()?.1.first();
-        self.waiter(of_first_lane.or_else(|| self.lanes.values().find_map(Lane::first))?)
+        // Each grant asks several times, and an iterator over the lists is slow to set up.
+        let of_first_list = self.lists.first_key_value()?.1.first();
+        self.waiter(of_first_list.or_else(|| self.lists.values().find_map(WaiterList::first))?)
     }
 
     /// Removes and returns the first waiter if `is_served` returns `true` for it.
@@ -196,13 +198,13 @@ impl<T> Queue<T> {
     ) -> Option<Waiter<T>> {
         if Fault::Lifo.is_planted() {
             let last =
-                self.waiter(self.lanes.values().find_map(|lane| lane.iter().next_back())?)?;
+                self.waiter(self.lists.values().find_map(|list| list.iter().next_back())?)?;
             return if is_served(last) { self.remove(last.request) } else { None };
         }
-        let (lane, index) =
-            self.lanes.values_mut().find_map(|lane| lane.first().map(|index| (lane, index)))?;
+        let (list, index) =
+            self.lists.values_mut().find_map(|list| list.first().map(|index| (list, index)))?;
         let first = self.waiters.get(index as usize).filter(|first| is_served(first))?;
-        lane.pop_first(first.terms.cost);
+        list.pop_first(first.terms.cost);
         self.take(index)
     }
 
@@ -218,22 +220,23 @@ impl<T> Queue<T> {
         self.waiters.get(index as usize)
     }
 
-    /// What a lane knows of a waiter.
-    fn entry_of(&self, index: SlabIndex) -> Option<(Niceness, Place, Cost)> {
-        self.waiter(index).map(|waiter| (waiter.terms.niceness, waiter.place(), waiter.terms.cost))
+    /// What a list knows of a waiter.
+    fn entry_of(&self, index: SlabIndex) -> Option<(Niceness, QueuePosition, Cost)> {
+        self.waiter(index)
+            .map(|waiter| (waiter.terms.niceness, waiter.position(), waiter.terms.cost))
     }
 
-    /// Removes a waiter that has already left its lane from everything else.
+    /// Removes a waiter that has already left its list from everything else.
     fn take(&mut self, index: SlabIndex) -> Option<Waiter<T>> {
         let waiter = self.waiters.remove(index as usize)?;
         self.changes.note(index);
         self.by_request.remove(waiter.request, index);
         self.untrack_patience(waiter.request, waiter.patience);
-        let has_spare_lanes = self.lanes.len() > MAX_EMPTY_LANES;
-        if has_spare_lanes
-            && self.lanes.get(&waiter.terms.niceness).is_some_and(|lane| lane.len() == 0)
+        let has_spare_lists = self.lists.len() > MAX_EMPTY_LISTS;
+        if has_spare_lists
+            && self.lists.get(&waiter.terms.niceness).is_some_and(|list| list.len() == 0)
         {
-            self.lanes.remove(&waiter.terms.niceness);
+            self.lists.remove(&waiter.terms.niceness);
         }
         Some(waiter)
     }
@@ -254,25 +257,25 @@ impl<T> Queue<T> {
 
     /// All waiters that are not suspended, in the order in which they are served.
     pub fn iter(&self) -> impl Iterator<Item = &Waiter<T>> + '_ {
-        self.lanes.values().flat_map(Lane::iter).filter_map(|index| self.waiter(index))
+        self.lists.values().flat_map(WaiterList::iter).filter_map(|index| self.waiter(index))
     }
 
     /// All waiters with their indexes, apart from the first `offset`. The suspended ones come last.
     pub fn listed_from(&self, offset: usize) -> impl Iterator<Item = (SlabIndex, &Waiter<T>)> {
-        let all = self.lanes.values().chain(self.suspended.values()).flat_map(Lane::iter);
+        let all = self.lists.values().chain(self.suspended.values()).flat_map(WaiterList::iter);
         all.skip(offset).filter_map(|index| Some((index, self.waiter(index)?)))
     }
 
     /// The total cost of the waiters that are served before a new request of this niceness.
     #[must_use]
     pub fn load_before(&self, niceness: Niceness) -> Cost {
-        self.lanes.range(..=niceness).fold(Cost::ZERO, |sum, (_, lane)| sum + lane.load())
+        self.lists.range(..=niceness).fold(Cost::ZERO, |sum, (_, list)| sum + list.load())
     }
 
     /// The total cost of all waiters that are not suspended.
     #[must_use]
     pub fn load(&self) -> Cost {
-        self.lanes.values().fold(Cost::ZERO, |sum, lane| sum + lane.load())
+        self.lists.values().fold(Cost::ZERO, |sum, list| sum + list.load())
     }
 
     /// Counts the waiters that are served before this one. Yields niceness, number of waiters and
@@ -281,7 +284,7 @@ impl<T> Queue<T> {
         &'a self,
         waiter: &Waiter<T>,
     ) -> impl Iterator<Item = (Niceness, usize, Cost)> + 'a {
-        self.before(waiter.terms.niceness, waiter.place())
+        self.before(waiter.terms.niceness, waiter.position())
     }
 
     /// The total cost of the waiters that are served before this one.
@@ -290,15 +293,15 @@ impl<T> Queue<T> {
         self.ahead_of(waiter).fold(Cost::ZERO, |sum, (_, _, cost)| sum + cost)
     }
 
-    /// As [`Queue::ahead_of`], for a request with this niceness and place.
+    /// As [`Queue::ahead_of`], for a request with this niceness and position.
     pub fn before(
         &self,
         own: Niceness,
-        place: Place,
+        position: QueuePosition,
     ) -> impl Iterator<Item = (Niceness, usize, Cost)> + '_ {
-        let ahead = self.lanes.range(..=own).map(move |(&niceness, lane)| {
-            let Some(before) = lane.before(place).filter(|_| niceness == own) else {
-                return (niceness, lane.len(), lane.load());
+        let ahead = self.lists.range(..=own).map(move |(&niceness, list)| {
+            let Some(before) = list.before(position).filter(|_| niceness == own) else {
+                return (niceness, list.len(), list.load());
             };
             let before = before.filter_map(|index| self.waiter(index));
             let (count, load) = before
@@ -310,9 +313,9 @@ impl<T> Queue<T> {
 
     /// The number of waiters at each niceness, without suspended ones.
     pub fn depths(&self) -> impl Iterator<Item = (Niceness, usize)> + '_ {
-        self.lanes
+        self.lists
             .iter()
-            .map(|(&niceness, lane)| (niceness, lane.len()))
+            .map(|(&niceness, list)| (niceness, list.len()))
             .filter(|(_, living)| *living > 0)
     }
 
@@ -322,15 +325,15 @@ impl<T> Queue<T> {
         let mut depths: BTreeMap<Niceness, usize> = self.depths().collect();
         self.suspended
             .iter()
-            .for_each(|(&niceness, lane)| *depths.entry(niceness).or_default() += lane.len());
+            .for_each(|(&niceness, list)| *depths.entry(niceness).or_default() += list.len());
         depths.into_iter().collect()
     }
 
     /// When the waiter arrived that has waited longest, among the first of each niceness.
     #[must_use]
     pub fn oldest_arrival(&self) -> Option<Timestamp> {
-        let lanes = self.lanes.values().chain(self.suspended.values());
-        let first = lanes.flat_map(|lane| lane.iter().take(MAX_SEARCHED_FOR_OLDEST));
+        let lists = self.lists.values().chain(self.suspended.values());
+        let first = lists.flat_map(|list| list.iter().take(MAX_SEARCHED_FOR_OLDEST));
         first.filter_map(|index| self.waiter(index)).map(|waiter| waiter.arrived_at).min()
     }
 
@@ -350,8 +353,9 @@ impl<T> Queue<T> {
     /// the order in which they would have been served.
     pub fn drain_where(&mut self, leaves: impl Fn(&Waiter<T>) -> bool) -> Vec<Waiter<T>> {
         let waiters = self.iter().chain(self.suspended()).filter(|waiter| leaves(waiter));
-        let mut leaving: Vec<_> =
-            waiters.map(|waiter| (waiter.terms.niceness, waiter.place(), waiter.request)).collect();
+        let mut leaving: Vec<_> = waiters
+            .map(|waiter| (waiter.terms.niceness, waiter.position(), waiter.request))
+            .collect();
         if !self.suspended.is_empty() {
             leaving.sort_unstable();
         }
@@ -360,24 +364,24 @@ impl<T> Queue<T> {
 
     /// Renumbers all waiters by their time of arrival. A new owner calls this when the waiters of
     /// its predecessor have come back. Suspended waiters return to the order. Holders of tickets
-    /// keep their places, because others who are away have the places around them.
+    /// keep their positions, because others who are away have the positions around them.
     pub fn renumber(&mut self, sequence: &mut Sequence) {
         let order = self.sorted_by(|waiter| waiter.arrived_at);
-        self.lanes.clear();
+        self.lists.clear();
         self.suspended.clear();
         // The waiters stay in the slab, so that the other indexes need no change.
         order.for_each(|index| self.number(index, sequence.next_arrival()));
     }
 
-    /// Gives a new number to a waiter that is in no lane, and puts it at its place.
+    /// Gives a new number to a waiter that is in no list, and puts it at its position.
     fn number(&mut self, index: SlabIndex, number: ArrivalNumber) {
         if let Some(waiter) = self.waiters.get_mut(index as usize) {
             waiter.requeued_at = number;
             if waiter.since.is_none() {
                 waiter.arrival = number;
             }
-            let lane = self.lanes.entry(waiter.terms.niceness).or_default();
-            lane.insert(waiter.place(), index, waiter.terms.cost);
+            let list = self.lists.entry(waiter.terms.niceness).or_default();
+            list.insert(waiter.position(), index, waiter.terms.cost);
             self.changes.note(index);
         }
     }
@@ -389,13 +393,13 @@ impl<T> Queue<T> {
         order.filter_map(move |index| waiters.remove(index as usize))
     }
 
-    /// All waiters, suspended or not, sorted by `key` and then by place.
+    /// All waiters, suspended or not, sorted by `key` and then by position.
     fn sorted_by<K: Ord>(
         &self,
         key: fn(&Waiter<T>) -> K,
     ) -> impl Iterator<Item = SlabIndex> + use<T, K> {
-        let all = self.lanes.values().chain(self.suspended.values()).flat_map(Lane::iter);
-        let with_key = |index| self.waiter(index).map(|of| (key(of), of.place(), index));
+        let all = self.lists.values().chain(self.suspended.values()).flat_map(WaiterList::iter);
+        let with_key = |index| self.waiter(index).map(|of| (key(of), of.position(), index));
         let mut order: Vec<_> = all.filter_map(with_key).collect();
         order.sort_unstable();
         order.into_iter().map(|(.., index)| index)

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use super::{Place, Queue, SlabIndex};
+use super::{Queue, QueuePosition, SlabIndex};
 use crate::grant::{ArrivalNumber, Sequence};
 use crate::time::Timestamp;
 
@@ -12,7 +12,7 @@ use crate::time::Timestamp;
 pub struct Renumbering {
     unvisited: Range<SlabIndex>,
     /// The waiters that were visited and still have their old numbers.
-    by_age: BTreeSet<(Timestamp, Place, SlabIndex)>,
+    by_age: BTreeSet<(Timestamp, QueuePosition, SlabIndex)>,
     /// What is left of the numbers that were drawn for them.
     numbers: Range<u64>,
 }
@@ -30,13 +30,15 @@ impl<T> Queue<T> {
             if let Some(index) = progress.unvisited.next() {
                 let old =
                     self.waiter(index).filter(|it| it.requeued_at.get() < progress.numbers.end);
-                progress.by_age.extend(old.map(|it| (it.arrived_at, it.place(), index)));
+                progress.by_age.extend(old.map(|it| (it.arrived_at, it.position(), index)));
                 continue;
             }
-            let Some((arrived_at, place, index)) = progress.by_age.pop_first() else { return true };
+            let Some((arrived_at, position, index)) = progress.by_age.pop_first() else {
+                return true;
+            };
             // It may have left since, and another one may have its index.
             let is_same =
-                |it: &&super::Waiter<T>| (it.arrived_at, it.place()) == (arrived_at, place);
+                |it: &&super::Waiter<T>| (it.arrived_at, it.position()) == (arrived_at, position);
             if self.waiter(index).filter(is_same).is_some()
                 && let Some(number) = progress.numbers.next()
             {

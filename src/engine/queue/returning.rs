@@ -28,12 +28,12 @@ impl<T> Queue<T> {
     /// The last waiter of a niceness that ranks before a request of this age.
     pub(crate) fn predecessor(&self, niceness: Niceness, age: Age) -> Option<&Waiter<T>> {
         let is_older = |index| self.waiter(index).is_some_and(|other| age.ranks_behind(other));
-        self.waiter(self.lanes.get(&niceness)?.last_where(is_older)?)
+        self.waiter(self.lists.get(&niceness)?.last_where(is_older)?)
     }
 
     /// The arrival number that ranks a request by its age. `None` if no waiter is younger.
     pub(crate) fn arrival_by_age(&self, niceness: Niceness, age: Age) -> Option<ArrivalNumber> {
-        let last = self.waiter(self.lanes.get(&niceness)?.iter().next_back()?)?;
+        let last = self.waiter(self.lists.get(&niceness)?.iter().next_back()?)?;
         let shared = || self.predecessor(niceness, age).map(|waiter| waiter.arrival);
         (!age.ranks_behind(last)).then(|| shared().unwrap_or(ArrivalNumber::NONE))
     }
@@ -41,8 +41,8 @@ impl<T> Queue<T> {
     /// Moves a request whose grant came too late before the waiters that share its number by their
     /// age. The request was before them, because they have had no grant.
     pub(crate) fn precede_sharers(&self, returning: &mut Waiter<T>) {
-        let lane = self.lanes.get(&returning.terms.niceness);
-        let sharer = lane.and_then(|lane| self.waiter(lane.first_at(returning.place())?));
+        let list = self.lists.get(&returning.terms.niceness);
+        let sharer = list.and_then(|list| self.waiter(list.first_at(returning.position())?));
         if sharer.is_some_and(|sharer| sharer.since.is_none()) {
             returning.arrival = ArrivalNumber::from_wire(returning.arrival.get().saturating_sub(1));
         }

@@ -5,7 +5,7 @@
 //! length of the queue. A waiter is suspended only when it is at the front, and returns to its old
 //! position.
 
-use super::{Lane, Place, Queue, SlabIndex, Waiter};
+use super::{Queue, QueuePosition, SlabIndex, Waiter, WaiterList};
 use crate::cost::Cost;
 use crate::grant::{RequestId, Sequence};
 use crate::rate::Niceness;
@@ -19,20 +19,20 @@ impl<T> Queue<T> {
 
     /// The suspended waiters, in the order in which they would be served.
     pub fn suspended(&self) -> impl Iterator<Item = &Waiter<T>> + '_ {
-        self.suspended.values().flat_map(Lane::iter).filter_map(|index| self.waiter(index))
+        self.suspended.values().flat_map(WaiterList::iter).filter_map(|index| self.waiter(index))
     }
 
     /// Suspends waiters from the front as long as `is_absent` returns `true`.
     pub fn suspend_while(&mut self, is_absent: impl Fn(&Waiter<T>) -> bool) {
-        while let Some((niceness, lane, index)) = self
-            .lanes
+        while let Some((niceness, list, index)) = self
+            .lists
             .iter_mut()
-            .find_map(|(niceness, lane)| lane.first().map(|index| (*niceness, lane, index)))
+            .find_map(|(niceness, list)| list.first().map(|index| (*niceness, list, index)))
             && let Some(first) = self.waiters.get(index as usize).filter(|first| is_absent(first))
         {
-            lane.pop_first(first.terms.cost);
+            list.pop_first(first.terms.cost);
             self.suspended.entry(niceness).or_default().insert(
-                first.place(),
+                first.position(),
                 index,
                 first.terms.cost,
             );
@@ -41,10 +41,10 @@ impl<T> Queue<T> {
 
     /// Suspends the waiter at an index, which is first by an order that is kept outside the queue.
     pub fn suspend(&mut self, index: SlabIndex) {
-        if let Some((niceness, place, cost)) = self.entry_of(index)
-            && self.lanes.get_mut(&niceness).is_some_and(|lane| lane.remove(place, index, cost))
+        if let Some((niceness, position, cost)) = self.entry_of(index)
+            && self.lists.get_mut(&niceness).is_some_and(|list| list.remove(position, index, cost))
         {
-            self.suspended.entry(niceness).or_default().insert(place, index, cost);
+            self.suspended.entry(niceness).or_default().insert(position, index, cost);
             self.changes.note(index);
         }
     }
@@ -52,15 +52,15 @@ impl<T> Queue<T> {
     /// Whether the waiter at an index is suspended.
     #[must_use]
     pub fn is_suspended(&self, index: SlabIndex) -> bool {
-        self.entry_of(index).is_some_and(|(niceness, place, _)| {
-            self.suspended.get(&niceness).is_some_and(|lane| lane.contains(place, index))
+        self.entry_of(index).is_some_and(|(niceness, position, _)| {
+            self.suspended.get(&niceness).is_some_and(|list| list.contains(position, index))
         })
     }
 
     /// Returns the suspended waiters for which `is_back` returns `true` to their old positions.
     pub fn recall(&mut self, sequence: &mut Sequence, is_back: impl Fn(&Waiter<T>) -> bool) {
         // Last to first, because most of them go to the front: that way no entry has to move.
-        let suspended = self.suspended.values().flat_map(|lane| lane.iter().rev());
+        let suspended = self.suspended.values().flat_map(|list| list.iter().rev());
         let back = suspended.filter_map(|index| self.waiter(index)).filter(|of| is_back(of));
         for request in back.map(|waiter| waiter.request).collect::<Vec<_>>() {
             self.recall_one(sequence, request);
@@ -70,12 +70,12 @@ impl<T> Queue<T> {
     /// Returns a waiter to its old position if it is suspended.
     pub fn recall_one(&mut self, sequence: &mut Sequence, request: RequestId) {
         if let Some(index) = self.find(request)
-            && let Some((niceness, place, cost)) = self.entry_of(index)
-            && self.remove_suspended(niceness, place, index, cost)
+            && let Some((niceness, position, cost)) = self.entry_of(index)
+            && self.remove_suspended(niceness, position, index, cost)
             && let Some(waiter) = self.waiters.get_mut(index as usize)
         {
             waiter.requeued_at = sequence.next_arrival();
-            self.lanes.entry(niceness).or_default().insert(place, index, cost);
+            self.lists.entry(niceness).or_default().insert(position, index, cost);
             self.changes.note(index);
         }
     }
@@ -84,13 +84,13 @@ impl<T> Queue<T> {
     pub(super) fn remove_suspended(
         &mut self,
         niceness: Niceness,
-        place: Place,
+        position: QueuePosition,
         index: SlabIndex,
         cost: Cost,
     ) -> bool {
-        let Some(lane) = self.suspended.get_mut(&niceness) else { return false };
-        let was_suspended = lane.remove(place, index, cost);
-        if lane.len() == 0 {
+        let Some(list) = self.suspended.get_mut(&niceness) else { return false };
+        let was_suspended = list.remove(position, index, cost);
+        if list.len() == 0 {
             self.suspended.remove(&niceness);
         }
         was_suspended

@@ -87,7 +87,7 @@ fn tombstones_do_not_accumulate() {
         queue.insert(waiter(request, 3, &mut sequence));
         queue.remove(RequestId::new(request)).unwrap();
     }
-    assert!(queue.lanes.values().all(|lane| lane.entry_count() < 64));
+    assert!(queue.lists.values().all(|list| list.entry_count() < 64));
 }
 
 #[test]
@@ -161,12 +161,12 @@ fn a_retry_keeps_the_position_but_has_its_own_deadline() {
 }
 
 #[test]
-fn the_first_entry_of_a_lane_is_never_a_tombstone() {
+fn the_first_entry_of_a_list_is_never_a_tombstone() {
     let (mut queue, _) = queue_of(&[3, 3, 3, 3, 3]);
     for request in [3, 2, 4, 1] {
         queue.remove(RequestId::new(request)).unwrap();
         assert!(
-            queue.lanes.values().all(|lane| lane.first().is_some()),
+            queue.lists.values().all(|list| list.first().is_some()),
             "after the removal of {request}"
         );
     }
@@ -257,5 +257,5 @@ fn waiters_can_be_removed_after_tombstones_were_replaced() {
     for request in [1, 2, 3, 4, 6, 7, 8, 9] {
         assert!(queue.remove(RequestId::new(request)).is_some());
     }
-    assert!(queue.lanes.values().all(|lane| lane.len() == 0));
+    assert!(queue.lists.values().all(|list| list.len() == 0));
 }

@@ -3,7 +3,7 @@
 use std::num::NonZeroU64;
 use std::time::Duration;
 
-use super::Place;
+use super::QueuePosition;
 use crate::grant::{ArrivalNumber, Attempt, RequestId};
 use crate::terms::{JobCall, Terms};
 use crate::time::{LedgerTime, Timestamp};
@@ -32,7 +32,7 @@ pub struct Waiter<T> {
     /// The number since which it has waited without a break. Grants released between `arrival` and
     /// this number did not overtake it, because it was away.
     pub requeued_at: ArrivalNumber,
-    /// If it has its place by a ticket: the ledger time of its first arrival, in nanoseconds.
+    /// If it has its position by a ticket: the ledger time of its first arrival, in nanoseconds.
     pub since: Option<NonZeroU64>,
     /// How long the request waits.
     pub patience: Patience,
@@ -41,7 +41,7 @@ pub struct Waiter<T> {
 }
 
 impl<T> Waiter<T> {
-    /// When it first arrived, if it has its place by a ticket.
+    /// When it first arrived, if it has its position by a ticket.
     #[must_use]
     pub fn ticket_since(&self) -> Option<LedgerTime> {
         self.since.map(|nanos| LedgerTime::from_nanos(nanos.get()))
@@ -53,13 +53,15 @@ impl<T> Waiter<T> {
         self.patience == Patience::Never
     }
 
-    /// Its place among the requests of its niceness.
+    /// Its position among the requests of its niceness.
     #[must_use]
-    pub fn place(&self) -> Place {
+    pub fn position(&self) -> QueuePosition {
         match self.ticket_since() {
-            Some(since) if self.terms.job_call == JobCall::Later => Place::of_begun_job(since),
-            None if self.arrival == ArrivalNumber::NONE => Place::by_age(self.arrived_at),
-            since => Place::of(self.arrival, since.unwrap_or_default()),
+            Some(since) if self.terms.job_call == JobCall::Later => {
+                QueuePosition::of_begun_job(since)
+            }
+            None if self.arrival == ArrivalNumber::NONE => QueuePosition::by_age(self.arrived_at),
+            since => QueuePosition::of(self.arrival, since.unwrap_or_default()),
         }
     }
 }

@@ -17,7 +17,7 @@ use crate::attempts::TRY_TIMEOUT;
 use crate::fault::Fault;
 use crate::grant::{ArrivalNumber, Charge, Grant, Sequence};
 use crate::ledger::SlotReturn;
-use crate::queue::{Age, Place, Waiter};
+use crate::queue::{Age, QueuePosition, Waiter};
 use crate::rate::RateLimit;
 use crate::terms::JobCall;
 use crate::time::{LedgerTime, Timestamp};
@@ -140,7 +140,7 @@ impl<T> Admission<'_, T> {
         if acquire.patience == Patience::Never
             && self.now.local > grant.arrived_at + TRY_TIMEOUT / 3
         {
-            let wish = Wish::new(&acquire.terms, Place::LAST);
+            let wish = Wish::new(&acquire.terms, QueuePosition::LAST);
             let refusal = self.line.forecast(self.now, self.supply).not_now(wish);
             return self.refuse(acquire.reply, refusal);
         }
@@ -199,15 +199,15 @@ impl<T> Admission<'_, T> {
             self.line.use_lanes(self.supply).admit(now, acquire, config)?;
         }
         // The bound counts for each tenant, so that one of them can't lock out the others.
-        let of_tenant = |lanes: &Lanes| lanes.waiters_like(acquire.terms.scoping.as_ref());
+        let of_tenant = |lanes: &Lanes| lanes.waiters_of_tenant(acquire.terms.scoping.as_ref());
         if self.line.queue().len() >= config.max_waiters
             && self.line.lanes().is_none_or(|lanes| of_tenant(lanes) >= config.max_waiters)
         {
             return Err(Refusal::QueueFull { max_waiters: config.max_waiters });
         }
-        let place = match &acquire.ticket {
+        let position = match &acquire.ticket {
             Some(ticket) => redeem(now, ticket, acquire.terms.job_call, self.sequence)?,
-            None => Place::LAST,
+            None => QueuePosition::LAST,
         };
         // Limits set by an operator replace those that callers state.
         let has_policy = self.supply.mirror().policy().is_some();
@@ -247,8 +247,8 @@ impl<T> Admission<'_, T> {
         match acquire.patience {
             Patience::Endless | Patience::Deadline(_) | Patience::Defer(_) => {}
             // The limits of a request that does not wait apply to others only if it gets a slot.
-            Patience::Never => return self.check_slot_by(None, place, acquire),
-            Patience::MaxWait(at) => self.check_slot_by(Some(at), place, acquire)?,
+            Patience::Never => return self.check_slot_by(None, position, acquire),
+            Patience::MaxWait(at) => self.check_slot_by(Some(at), position, acquire)?,
         }
         self.supply.mirror_mut().declare_limits(&limits, now.ledger).map_err(too_many)?;
         if is_new {
@@ -262,11 +262,11 @@ impl<T> Admission<'_, T> {
     fn check_slot_by(
         &self,
         latest: Option<Timestamp>,
-        place: Place,
+        position: QueuePosition,
         acquire: &Acquire<T>,
     ) -> Result<(), Refusal> {
         let forecast = self.line.forecast(self.now, self.supply);
-        let wish = Wish::new(&acquire.terms, place);
+        let wish = Wish::new(&acquire.terms, position);
         // Lanes answer a try in this step, unless they wait for a verdict or for other waiters.
         let is_tried = latest.is_none()
             && forecast.lanes.is_some()

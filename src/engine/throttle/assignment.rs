@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::following::Granted;
 use super::in_flight::{ChargedSlots, InFlight};
-use super::lanes::{Lanes, Step};
+use super::lanes::{Lanes, StepContext};
 use super::line::Line;
 use super::supply::Supply;
 use super::{Effect, Now, RecentGrants};
@@ -64,8 +64,9 @@ impl<T> Assignment<'_, T> {
     ) {
         let (now, charge) = (self.now, slots.charge);
         let Some((lanes, queue)) = self.line.lanes_and_queue() else { return };
-        let (margins, mirror) = (lanes.margins(now, charge), self.supply.mirror_mut());
-        let mut step = Step { now, slowest: Duration::ZERO, queue, mirror, effects: self.effects };
+        let (scope_terms, mirror) = (lanes.scope_terms(now, charge), self.supply.mirror_mut());
+        let mut step =
+            StepContext { now, slowest: Duration::ZERO, queue, mirror, effects: self.effects };
         let recipients = if slots.are_fresh(now) {
             lanes.recipients(&mut step, &slots, self.sequence.clone(), is_present)
         } else {
@@ -75,27 +76,27 @@ impl<T> Assignment<'_, T> {
         let is_following = self.supply.limiter().is_following();
         for waiter in recipients {
             let costs = (waiter.terms.cost, slots.cost);
-            let mut granted = self.grant(&mut slots, waiter, margins.counts_until);
+            let mut granted = self.grant(&mut slots, waiter, scope_terms.counts_until);
             slots.places.iter_mut().for_each(|places| places.count -= 1);
             if let Effect::Grant { request, grant, scoping, .. } = &mut granted {
-                grant.hold = margins.hold_of(slots.places, scoping.as_ref());
-                grant.guard = grant.guard.max(margins.guard);
-                grant.wants_readings = is_following || margins.is_following(scoping.as_ref());
+                grant.hold = scope_terms.hold_of(slots.places, scoping.as_ref());
+                grant.guard = grant.guard.max(scope_terms.guard);
+                grant.wants_readings = is_following || scope_terms.is_following(scoping.as_ref());
                 let call = Granted { request: *request, number: grant.grant_number };
                 self.supply.mirror_mut().count_call(now.ledger, call, costs);
             }
             self.effects.push(granted);
         }
-        self.supply.track(now, &slots, margins.times);
+        self.supply.track(now, &slots, scope_terms.times);
         let others_wait =
             self.line.lanes().is_some_and(Lanes::has_deferred) || !self.line.queue().is_empty();
-        let is_busy = margins.is_busy || !self.supply.is_lightly_used();
+        let is_busy = scope_terms.is_busy || !self.supply.is_lightly_used();
         self.request_reports(charge, first_effect, start_report(is_busy && others_wait));
         self.supply.keep_or_return(now, slots);
         if self.supply.starts().pending(charge).is_some()
             && let Some(lanes) = self.line.lanes_mut()
         {
-            lanes.await_starts(charge, margins);
+            lanes.await_starts(charge, scope_terms);
         }
     }
 

@@ -141,7 +141,8 @@ impl<'a, T> Forecast<'a, T> {
         ahead: Cost,
         cold_start: Option<ColdStart>,
     ) -> Cause {
-        let (at, wish) = ((self.now.ledger, cold_start), Wish::new(&waiter.terms, waiter.place()));
+        let (at, wish) =
+            ((self.now.ledger, cold_start), Wish::new(&waiter.terms, waiter.position()));
         let blocking = self.lanes.and_then(|it| it.blocking_scope(wish)).unwrap_or(CONNECTION);
         let causes = self.stages(wish).map(|Stage { account, name, mirror, cost, .. }| {
             let cause = Cause::at(mirror, at, wish.niceness, cost);
@@ -152,7 +153,7 @@ impl<'a, T> Forecast<'a, T> {
         });
         let cause = causes.min_by_key(|(rank, _)| *rank).map(|(_, cause)| cause);
         // Room that the waiters before it will take is no room for this one, unless scopes block them.
-        let has_scopes = self.lanes.is_some_and(|lanes| lanes.len() > 0);
+        let has_scopes = self.lanes.is_some_and(|lanes| lanes.scope_count() > 0);
         let cause = (cause.filter(|cause| cause.kind != CauseKind::Queue || has_scopes))
             .unwrap_or_else(|| Cause::at(self.mirror, at, wish.niceness, wish.cost + ahead));
         let grace = self.opens_at.saturating_since(self.now.local);

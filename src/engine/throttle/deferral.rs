@@ -11,7 +11,7 @@ use super::{Now, Refusal};
 use crate::grant::{ArrivalNumber, Sequence};
 use crate::ledger::LeaderClock;
 use crate::limiter::SHORTEST_WAIT_FOR_PLACE;
-use crate::queue::{Place, Waiter};
+use crate::queue::{QueuePosition, Waiter};
 use crate::terms::JobCall;
 use crate::ticket::{MAX_OVERDUE, Ticket};
 use crate::time::LedgerTime;
@@ -49,16 +49,16 @@ pub(super) fn redeem(
     ticket: &Ticket,
     job_call: JobCall,
     sequence: &Sequence,
-) -> Result<Place, Refusal> {
+) -> Result<QueuePosition, Refusal> {
     if job_call == JobCall::Later {
-        return Ok(Place::of_begun_job(ticket.since));
+        return Ok(QueuePosition::of_begun_job(ticket.since));
     }
     if ticket.due + MAX_OVERDUE < now.ledger
         && !LeaderClock::may_be_of_former_cluster(ticket.due, now.ledger)
     {
         return Err(Refusal::TicketOverdue);
     }
-    Ok(Place::of(number_of(ticket, sequence), ticket.since))
+    Ok(QueuePosition::of(number_of(ticket, sequence), ticket.since))
 }
 
 /// Gives a waiter the place of its ticket.

@@ -15,7 +15,7 @@ use super::{Blocker, Explained, Explanation, LimitOrigin, Now, Refusal};
 use crate::cost::Cost;
 use crate::grant::RequestId;
 use crate::limiter::{Availability, Limiter, RETRY_IF_IMPOSSIBLE};
-use crate::queue::{Place, Queue, Waiter};
+use crate::queue::{Queue, QueuePosition, Waiter};
 use crate::rate::{Limits, Niceness, RateLimit};
 use crate::scope::{ScopeName, Scoping};
 use crate::terms::{JobCall, Terms};
@@ -46,16 +46,16 @@ pub(super) struct Forecast<'a, T> {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Wish<'a> {
     pub niceness: Niceness,
-    pub place: Place,
+    pub position: QueuePosition,
     pub cost: Cost,
     pub limits: &'a Limits,
     pub scoping: Option<&'a Scoping>,
 }
 
 impl<'a> Wish<'a> {
-    pub(super) const fn new(terms: &'a Terms, place: Place) -> Self {
+    pub(super) const fn new(terms: &'a Terms, position: QueuePosition) -> Self {
         let Terms { niceness, cost, ref limits, ref scoping, .. } = *terms;
-        Self { niceness, place, cost, limits, scoping: scoping.as_ref() }
+        Self { niceness, position, cost, limits, scoping: scoping.as_ref() }
     }
 }
 
@@ -109,7 +109,7 @@ impl<'a, T> Forecast<'a, T> {
 
     /// Whether the requests that wait now leave a slot for this one by `latest`.
     pub(super) fn is_expected_by(&self, waiter: &'a Waiter<T>, latest: Timestamp) -> bool {
-        let (wish, job_call) = (Wish::new(&waiter.terms, waiter.place()), waiter.terms.job_call);
+        let (wish, job_call) = (Wish::new(&waiter.terms, waiter.position()), waiter.terms.job_call);
         let Outlook { at, place, .. } = self.outlook(wish, Counting::Present, false);
         // A deferred job would be told to come back in a moment. If it may wait that long, it does.
         let is_paused = at == Some(LedgerTime::END) && job_call != JobCall::None;
@@ -138,7 +138,7 @@ impl<'a, T> Forecast<'a, T> {
 
     /// When a waiter is to come back if it is deferred now, and what blocks it.
     pub(super) fn due(&self, waiter: &'a Waiter<T>) -> (Due, (Blocker, Option<ScopeName>)) {
-        let (now, wish) = (self.now.ledger, Wish::new(&waiter.terms, waiter.place()));
+        let (now, wish) = (self.now.ledger, Wish::new(&waiter.terms, waiter.position()));
         let outlook = self.outlook(wish, Counting::All, true);
         // Holders that are away are skipped, so they are no reason to leave room unused.
         let has_room =
@@ -173,7 +173,7 @@ impl<'a, T> Forecast<'a, T> {
     /// The position and the estimated wait of a request, or `None` if it does not wait here.
     pub(super) fn explain(&self, request: RequestId) -> Option<Explained> {
         let (now, waiter) = (self.now, self.queue.get(request)?);
-        let wish = Wish::new(&waiter.terms, waiter.place());
+        let wish = Wish::new(&waiter.terms, waiter.position());
         let outlook = self.outlook(wish, Counting::Present, false);
         let [present, all] =
             [Counting::Present, Counting::All].map(|it| self.ahead(outlook.stage, wish, it));
@@ -203,7 +203,7 @@ impl<'a, T> Forecast<'a, T> {
     ) -> Vec<Option<Duration>> {
         let mut counted = None;
         let estimate = |waiter: &'a Waiter<T>| {
-            let wish = Wish::new(&waiter.terms, waiter.place());
+            let wish = Wish::new(&waiter.terms, waiter.position());
             let ahead = counted.get_or_insert_with(|| self.ahead_in_queue(wish));
             let forecast = Forecast { counted_ahead: Some(&*ahead), ..*self };
             let expected = forecast.outlook(wish, Counting::Present, false).expected();
@@ -266,11 +266,11 @@ impl<'a, T> Forecast<'a, T> {
 
     fn ahead(&self, stage: Stage<'_>, wish: Wish<'_>, counting: Counting) -> Loads {
         let of_queue = || self.counted_ahead.cloned().unwrap_or_else(|| self.ahead_in_queue(wish));
-        self.lanes.map_or_else(of_queue, |it| it.ahead((stage.account, stage.cost), wish, counting))
+        self.lanes.map_or_else(of_queue, |it| it.ahead(stage.account, stage.cost, wish, counting))
     }
 
     fn ahead_in_queue(&self, wish: Wish<'_>) -> Loads {
-        let before = self.queue.before(wish.niceness, wish.place);
+        let before = self.queue.before(wish.niceness, wish.position);
         before.map(|(niceness, count, cost)| (niceness, Load { count, cost })).collect()
     }
 

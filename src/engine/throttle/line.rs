@@ -14,7 +14,7 @@ use super::{Acquire, Effect, FailoverGrace, Now, Patience, Refusal};
 use crate::grant::{GrantNumber, RequestId, Sequence};
 use crate::ledger::SlotReturn;
 use crate::limiter::Limiter;
-use crate::queue::{MAX_PER_STEP, Place, Queue, Renumbering, Waiter};
+use crate::queue::{MAX_PER_STEP, Queue, QueuePosition, Renumbering, Waiter};
 use crate::rate::RateLimit;
 use crate::scope::Scoping;
 use crate::terms::JobCall;
@@ -84,7 +84,7 @@ impl<T> Line<T> {
     ) {
         let starts = supply.give_back(now, slot, number);
         if let Some(lanes) = &mut self.lanes {
-            lanes.give_back(now, scoping, (slot, number));
+            lanes.give_back(now, scoping, slot, number);
             lanes.started(starts);
         }
     }
@@ -177,7 +177,7 @@ impl<T> Line<T> {
             let tolerance = waiter.since.map_or(Duration::ZERO, |_| TOLERANCE_FOR_HOLDERS);
             let latest = *at + tolerance;
             if !self.forecast(now, supply).is_expected_by(&waiter, latest) {
-                self.use_lanes(supply).hurry(waiter.request);
+                self.use_lanes(supply).add_non_waiting(waiter.request);
             }
         }
         self.queue.insert(waiter);
@@ -195,7 +195,7 @@ impl<T> Line<T> {
         self.use_lanes(supply);
         self.queue.insert(waiter);
         let deferral = self.defer(now, request, supply, sequence);
-        self.follow_queue(now);
+        self.sync_queue(now);
         deferral
     }
 
@@ -207,7 +207,7 @@ impl<T> Line<T> {
         supply: &mut Supply,
         sequence: &Sequence,
     ) -> Option<Effect<T>> {
-        self.follow_queue(now);
+        self.sync_queue(now);
         let (due, (blocked_by, scope)) = self.forecast(now, supply).due(self.queue.get(request)?);
         let retry_after = due.at.saturating_since(now.ledger);
         let mut waiter = self.queue.remove(request)?;
@@ -300,7 +300,7 @@ impl<T> Line<T> {
         let tries = requests.extract_if(.., is_try).collect();
         self.refuse_now(now, tries, supply, effects);
         effects.extend(requests.into_iter().filter_map(|it| self.defer(now, it, supply, sequence)));
-        self.follow_queue(now);
+        self.sync_queue(now);
     }
 
     /// Refuses these requests as if they arrived again.
@@ -314,15 +314,16 @@ impl<T> Line<T> {
         // All leave first, so that the estimate for one does not count the others.
         let leaving: Vec<_> = requests.into_iter().filter_map(|id| self.queue.remove(id)).collect();
         for waiter in leaving {
-            self.follow_queue(now);
-            let refusal = self.forecast(now, supply).not_now(Wish::new(&waiter.terms, Place::LAST));
+            self.sync_queue(now);
+            let refusal =
+                self.forecast(now, supply).not_now(Wish::new(&waiter.terms, QueuePosition::LAST));
             effects.push(Effect::Refuse { reply: waiter.reply, refusal });
         }
     }
 
-    fn follow_queue(&mut self, now: Now) {
+    fn sync_queue(&mut self, now: Now) {
         if let Some(lanes) = &mut self.lanes {
-            lanes.follow_queue(now, &mut self.queue);
+            lanes.sync_queue(now, &mut self.queue);
         }
     }
 
@@ -384,7 +385,7 @@ impl<T> Line<T> {
             return false;
         }
         effects.extend(std::mem::take(&mut self.queue).into_waiters().map(moved));
-        self.lanes.take_if(|lanes| lanes.shed());
+        self.lanes.take_if(|lanes| lanes.free_step());
         self.lanes.is_none()
     }
 

@@ -75,7 +75,7 @@ use crate::grant::{CallReport, Charge, Grant, GrantNumber, RequestId, Sequence};
 use crate::hold::HoldId;
 use crate::ledger::{Action, AdjustmentOutcome, ColdStart, SlotReturn, Verdict};
 use crate::limiter::{Limiter, Reservation};
-use crate::queue::{Place, Queue, SlabIndex, Waiter};
+use crate::queue::{Queue, QueuePosition, SlabIndex, Waiter};
 use crate::rate::Limits;
 use crate::scope::{ScopeName, Scoping};
 use crate::ticket::Ticket;
@@ -454,7 +454,7 @@ impl<T> Throttle<T> {
     /// When the holder of a ticket keeps its room. `None` if it is not known here.
     #[must_use]
     pub fn expected(&self, ticket: &Ticket) -> Option<Range<LedgerTime>> {
-        self.line.lanes()?.expected(Place::of(ticket.arrival, ticket.since))
+        self.line.lanes()?.expected(QueuePosition::of(ticket.arrival, ticket.since))
     }
 
     /// The places of unused slots that the ledger still counts, each with its scope. If the

@@ -29,7 +29,7 @@ impl<T> Throttle<T> {
             let response = Response { limit, number, reading, max_pause };
             let mut read = |mirror: &mut Mirror| best = best.max(mirror.read(now.ledger, response));
             match scope.zip(self.line.lanes_mut()) {
-                Some((name, lanes)) => lanes.change(name, read),
+                Some((name, lanes)) => lanes.update_mirror(name, read),
                 None => read(self.supply.mirror_mut()),
             }
         }

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use super::lanes::{Lanes, Step};
+use super::lanes::{Lanes, StepContext};
 use super::mirror::Mirror;
 use super::{Effect, Now, Throttle};
 use crate::grant::Sequence;
@@ -18,13 +18,13 @@ impl<T> Throttle<T> {
     /// The number of scopes in memory.
     #[must_use]
     pub fn scope_count(&self) -> usize {
-        self.line.lanes().map_or(0, Lanes::len)
+        self.line.lanes().map_or(0, Lanes::scope_count)
     }
 
     /// The number of fairness keys with waiting requests.
     #[must_use]
     pub fn tenant_count(&self) -> usize {
-        self.line.lanes().map_or(0, Lanes::tenants)
+        self.line.lanes().map_or(0, Lanes::tenant_count)
     }
 
     /// The stamp at which a scope was copied from the ledger. `None` if it is not in memory.
@@ -68,7 +68,7 @@ impl<T> Throttle<T> {
         outcome: &AdjustmentOutcome,
     ) {
         if let Some(lanes) = self.line.lanes_mut() {
-            lanes.change(name, |mirror| mirror.adjusted(stamp, outcome));
+            lanes.update_mirror(name, |mirror| mirror.adjusted(stamp, outcome));
         }
     }
 
@@ -80,7 +80,7 @@ impl<T> Throttle<T> {
         until: Option<LedgerTime>,
     ) {
         if let Some(lanes) = self.line.lanes_mut() {
-            lanes.change(name, |mirror| {
+            lanes.update_mirror(name, |mirror| {
                 mirror.pause_changes(stamp, until).for_each(|(at, it)| mirror.adjusted(at, &it));
             });
         }
@@ -89,7 +89,7 @@ impl<T> Throttle<T> {
     /// Begins to apply changed policies to the scopes. `key` is that of the connection.
     pub fn follow_scope_policies(&mut self, now: Now, key: &ConnectionKey, policies: &Policies) {
         if let Some(lanes) = self.line.lanes_mut() {
-            lanes.follow_policies(key, policies);
+            lanes.start_policy_sweep(key, policies);
             lanes.sweep_policies(now);
         }
     }
@@ -108,14 +108,15 @@ impl<T> Throttle<T> {
         let (lanes, queue) = self.line.lanes_and_queue()?;
         lanes.sweep_policies(now);
         let returns = if may_propose { self.supply.take_returns(now, || None) } else { Vec::new() };
-        let mut step = Step { now, slowest, queue, mirror: self.supply.mirror_mut(), effects };
+        let mut step =
+            StepContext { now, slowest, queue, mirror: self.supply.mirror_mut(), effects };
         if !may_propose {
             lanes.settle(&mut step);
-            lanes.tidy(now);
+            lanes.evict_unused_scopes(now);
             return None;
         }
         let demand = lanes.plan(&mut step, is_present);
-        lanes.tidy(now);
+        lanes.evict_unused_scopes(now);
         let unserved = lanes.unserved(queue);
         let has_reports =
             has_urgent_starts || lanes.has_reports() || self.supply.mirror().has_news();

@@ -7,18 +7,23 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::super::UNUSED_FOR;
 use super::super::mirror::Mirror;
+use super::constraint::PlannedCost;
 use super::gates::GateId;
-use super::obstacle::Tab;
+use super::must_exist;
+use crate::incremental_drop::{free_map_step, free_set_step};
 use crate::ledger::{ChargeStart, SlotReturn};
 use crate::pages::PagedSlab;
 use crate::scope::{MAX_SCOPES, ScopeName};
-use crate::shedding::{shed_map, shed_set};
 use crate::time::LedgerTime;
 
 /// Identifies a scope in memory, or is [`CONNECTION`].
 pub(in crate::throttle) type AccountId = usize;
 
+/// The account of the connection itself, whose mirror is stored outside of the lanes.
 pub(in crate::throttle) const CONNECTION: AccountId = AccountId::MAX;
+
+/// Stands for a scope that is not in memory. No slot is ever charged to this id.
+pub(super) const UNLOADED_SCOPE: AccountId = CONNECTION - 1;
 
 /// One scope in memory.
 #[derive(Debug)]
@@ -32,16 +37,17 @@ pub(super) struct Account {
     pub starts: Vec<ChargeStart>,
     /// Its gates that a head has joined.
     pub gates: Vec<GateId>,
-    pub tab: Tab,
+    pub planned: PlannedCost,
     /// Its position in the proposal in flight, if that demands slots of it.
     pub proposed_at: Option<usize>,
     /// The number of lanes and proposals that refer to it.
-    users: usize,
+    ref_count: usize,
     used_at: LedgerTime,
     /// Whether it is in [`Accounts::checks`].
-    has_check: bool,
+    has_eviction_check: bool,
 }
 
+/// The scopes in memory, by id and by name.
 #[derive(Debug, Default)]
 pub(super) struct Accounts {
     /// Boxed, so that the slab grows in small steps.
@@ -51,7 +57,7 @@ pub(super) struct Accounts {
     recent: Cell<[AccountId; MAX_SCOPES]>,
     /// When to check whether a scope is still in use. One that has users then is checked again only
     /// after the last has left, so that waiting costs no work.
-    checks: BTreeSet<(LedgerTime, AccountId)>,
+    eviction_checks: BTreeSet<(LedgerTime, AccountId)>,
     /// The scopes with returns, starts or news. Those that a proposal has taken along may remain.
     reporting: VecDeque<AccountId>,
 }
@@ -64,8 +70,10 @@ impl Account {
 
 impl Accounts {
     /// See [`Lanes::shed`](super::Lanes::shed).
-    pub(super) fn shed(&mut self) -> bool {
-        shed_map(&mut self.by_name) && shed_set(&mut self.checks) && self.all.shed()
+    pub(super) fn free_step(&mut self) -> bool {
+        free_map_step(&mut self.by_name)
+            && free_set_step(&mut self.eviction_checks)
+            && self.all.free_step()
     }
 
     pub(super) fn len(&self) -> usize {
@@ -79,23 +87,35 @@ impl Accounts {
 
     pub(super) fn find(&self, name: &ScopeName) -> Option<AccountId> {
         let mut recent = self.recent.get();
-        recent.into_iter().find(|id| self.get(*id).is_some_and(|it| it.name == *name)).or_else(
-            || {
-                let id = *self.by_name.get(name)?;
-                recent.rotate_right(1);
-                recent[0] = id;
-                self.recent.set(recent);
-                Some(id)
-            },
-        )
+        let has_name = |id: &AccountId| self.all.get(*id).is_some_and(|it| it.name == *name);
+        if let Some(id) = recent.into_iter().find(has_name) {
+            return Some(id);
+        }
+        let id = *self.by_name.get(name)?;
+        recent.rotate_right(1);
+        recent[0] = id;
+        self.recent.set(recent);
+        Some(id)
     }
 
+    pub(super) fn contains(&self, id: AccountId) -> bool {
+        self.all.get(id).is_some()
+    }
+
+    /// Returns `None` for [`CONNECTION`] and [`UNLOADED_SCOPE`]. Any other id must exist.
+    #[inline]
     pub(super) fn get(&self, id: AccountId) -> Option<&Account> {
-        self.all.get(id).map(Box::as_ref)
+        let account = self.all.get(id);
+        debug_assert!(account.is_some() || id >= UNLOADED_SCOPE, "a scope in use was evicted");
+        account.map(Box::as_ref)
     }
 
+    /// The mutable form of [`Accounts::get`].
+    #[inline]
     pub(super) fn get_mut(&mut self, id: AccountId) -> Option<&mut Account> {
-        self.all.get_mut(id).map(Box::as_mut)
+        let account = self.all.get_mut(id);
+        debug_assert!(account.is_some() || id >= UNLOADED_SCOPE, "a scope in use was evicted");
+        account.map(Box::as_mut)
     }
 
     /// Adds a scope that is not in memory.
@@ -106,52 +126,54 @@ impl Accounts {
         mirror: Mirror,
         copied_at: LedgerTime,
     ) {
-        let (returns, starts, gates, tab, proposed_at, users) = Default::default();
         let account = Account {
             name: name.clone(),
             mirror,
             copied_at,
-            returns,
-            starts,
-            gates,
-            tab,
-            proposed_at,
-            users,
+            returns: Vec::new(),
+            starts: Vec::new(),
+            gates: Vec::new(),
+            planned: PlannedCost::default(),
+            proposed_at: None,
+            ref_count: 0,
             used_at: now,
-            has_check: true,
+            has_eviction_check: true,
         };
         let id = self.all.insert(Box::new(account));
         self.by_name.insert(name.clone(), id);
-        self.checks.insert((now + UNUSED_FOR, id));
+        self.eviction_checks.insert((now + UNUSED_FOR, id));
     }
 
     /// Counts something that begins or ceases to refer to a scope.
-    pub(super) fn count_user(&mut self, now: LedgerTime, id: AccountId, change: isize) {
-        if let Some(account) = self.all.get_mut(id) {
-            (account.users, account.used_at) = (account.users.saturating_add_signed(change), now);
-            if account.users == 0 && !std::mem::replace(&mut account.has_check, true) {
-                self.checks.insert((now + UNUSED_FOR, id));
+    pub(super) fn change_ref_count(&mut self, now: LedgerTime, id: AccountId, change: isize) {
+        if let Some(account) = self.get_mut(id) {
+            account.ref_count = account.ref_count.saturating_add_signed(change);
+            account.used_at = now;
+            if account.ref_count == 0 && !std::mem::replace(&mut account.has_eviction_check, true) {
+                self.eviction_checks.insert((now + UNUSED_FOR, id));
             }
         }
     }
 
-    pub(super) fn next_check(&self) -> Option<LedgerTime> {
-        self.checks.first().map(|(at, _)| *at)
+    pub(super) fn next_eviction_check(&self) -> Option<LedgerTime> {
+        self.eviction_checks.first().map(|(at, _)| *at)
     }
 
     /// Checks a scope that is due, and removes it if the ledger's record of it is enough. Returns
     /// whether one was due.
-    pub(super) fn check_next(&mut self, now: LedgerTime) -> bool {
-        let is_due = self.next_check().is_some_and(|at| at <= now);
-        let Some((_, id)) = is_due.then(|| self.checks.pop_first()).flatten() else { return false };
-        let Some(account) = self.all.get_mut(id) else { return true };
+    pub(super) fn evict_next(&mut self, now: LedgerTime) -> bool {
+        let is_due = self.next_eviction_check().is_some_and(|at| at <= now);
+        let Some((_, id)) = is_due.then(|| self.eviction_checks.pop_first()).flatten() else {
+            return false;
+        };
+        let Some(account) = must_exist(self.all.get_mut(id)) else { return true };
         let changed_at = account.used_at.max(account.mirror.freed_at().unwrap_or_default());
         let until = if account.has_reports() { now } else { changed_at } + UNUSED_FOR;
         let until = until.max(account.mirror.needed_until());
-        if account.users > 0 {
-            account.has_check = false;
+        if account.ref_count > 0 {
+            account.has_eviction_check = false;
         } else if until > now {
-            self.checks.insert((until, id));
+            self.eviction_checks.insert((until, id));
         } else if let Some(account) = self.all.remove(id) {
             self.by_name.remove(&account.name);
         }
@@ -160,7 +182,7 @@ impl Accounts {
 
     /// A scope to which a return or a start is added.
     pub(super) fn for_report(&mut self, id: AccountId) -> Option<&mut Account> {
-        let account = self.all.get_mut(id)?;
+        let account = must_exist(self.all.get_mut(id))?;
         if !account.has_reports() {
             self.reporting.push_back(id);
         }
@@ -168,8 +190,8 @@ impl Accounts {
     }
 
     /// Changes a mirror in a way that may give it news for the ledger.
-    pub(super) fn revise(&mut self, id: AccountId, change: impl FnOnce(&mut Mirror)) {
-        let Some(account) = self.all.get_mut(id) else { return };
+    pub(super) fn update_mirror(&mut self, id: AccountId, change: impl FnOnce(&mut Mirror)) {
+        let Some(account) = must_exist(self.all.get_mut(id)) else { return };
         let had_reports = account.has_reports();
         change(&mut account.mirror);
         if !had_reports && account.has_reports() {
@@ -183,7 +205,7 @@ impl Accounts {
 
     /// The scopes that may have something to tell the ledger.
     pub(super) fn reporting(&self) -> impl Iterator<Item = &Account> {
-        self.reporting.iter().filter_map(|id| self.get(*id))
+        self.reporting.iter().filter_map(|id| self.all.get(*id).map(Box::as_ref))
     }
 
     /// Removes the first of [`Accounts::reporting`].

@@ -13,8 +13,8 @@ const RETURN_DELAY: Duration = Duration::from_secs(1);
 
 impl Lanes {
     /// The number of waiters of a request's tenant.
-    pub(in crate::throttle) fn waiters_like(&self, scoping: Option<&Scoping>) -> usize {
-        let tenants = self.members.tenants();
+    pub(in crate::throttle) fn waiters_of_tenant(&self, scoping: Option<&Scoping>) -> usize {
+        let tenants = self.requests.tenants();
         tenants.find(scoping).map_or(0, |id| tenants.waiters(id))
     }
 
@@ -58,8 +58,8 @@ impl Lanes {
         config: ThrottleConfig,
     ) -> Result<(), Refusal> {
         let Some(id) = self.accounts.find(scope.name()) else { return Ok(()) };
-        self.follow_policy(now, id);
-        self.accounts.count_user(now, id, 0);
+        self.apply_policy(now, id);
+        self.accounts.change_ref_count(now, id, 0);
         let Some(mirror) = self.accounts.get_mut(id).map(|it| &mut it.mirror) else {
             return Ok(());
         };
@@ -86,7 +86,7 @@ impl Lanes {
         })?;
         let exceeded = mirror.limiter().exceeded_for(cost, niceness);
         if differs {
-            self.stir(id);
+            self.mark_dirty(id);
         }
         exceeded.map_or(Ok(()), |limit| Err(Refusal::CostOverLimit { cost, limit, scope: name() }))
     }

@@ -3,12 +3,12 @@
 use super::super::forecast::Wish;
 use super::super::load::{Load, Loads};
 use super::accounts::{AccountId, CONNECTION};
-use super::members::{Entry, Lane, LaneId, NO_SCOPES, route_of};
+use super::requests::{Entry, Lane, LaneId, LaneKey, NO_SCOPES, scope_set_of};
 use super::tenants::{TenantId, weight_of};
-use super::turns::{Tally, step};
-use super::{Lanes, MAX_AT_ONCE};
+use super::turns::{Backlog, Competitors, LevelKey, stride};
+use super::{Lanes, MAX_WORK_PER_STEP};
 use crate::cost::Cost;
-use crate::queue::Place;
+use crate::queue::QueuePosition;
 
 /// The most tenants or lanes that an estimate visits. It takes the others to be alike.
 const MAX_SAMPLED: usize = 32;
@@ -25,45 +25,49 @@ pub(in crate::throttle) enum Counting {
 }
 
 impl Counting {
-    fn of(self, tally: Tally) -> Load {
-        if self == Self::All { tally.present + tally.away } else { tally.present }
+    fn of(self, backlog: Backlog) -> Load {
+        if self == Self::All { backlog.present + backlog.away } else { backlog.present }
     }
 }
 
 impl Lanes {
     /// The scope that blocks the lane of a request, if one does.
     pub(in crate::throttle) fn blocking_scope(&self, wish: Wish<'_>) -> Option<AccountId> {
-        let (_, lane) = self.lane_of(wish, self.members.tenants().find(wish.scoping))?;
-        lane.stops.get(lane.blocked_at?).map(|stop| stop.account)
+        let (_, lane) = self.lane_of(wish, self.requests.tenants().find(wish.scoping))?;
+        lane.accounts.get(lane.blocked_at?).map(|blocking| blocking.account)
     }
 
     /// The requests that come before one with this cost in an account.
     pub(in crate::throttle) fn ahead(
         &self,
-        (account, cost): (AccountId, Cost),
+        account: AccountId,
+        cost: Cost,
         wish: Wish<'_>,
         counting: Counting,
     ) -> Loads {
-        let (turns, tenant) = (self.members.turns(), self.members.tenants().find(wish.scoping));
+        let (turns, tenant) = (self.requests.turns(), self.requests.tenants().find(wish.scoping));
         let lane = self.lane_of(wish, tenant);
         if counting == Counting::Certain {
             return self.certainly_ahead(account, wish, lane.map(|(_, lane)| lane));
         }
         let urgent = turns.levels(account).take_while(|(of, _)| *of < wish.niceness);
-        let mut ahead: Loads = urgent.map(|(of, level)| (of, counting.of(level.tally))).collect();
-        let level = (account, wish.niceness);
-        let tally = tenant.and_then(|it| turns.find(level, it)).map(|(_, share)| share.tally);
-        let of_tenant = counting.of(tally.unwrap_or_default());
-        let own = tenant.and_then(|it| self.of_own_tenant(account, wish, (it, lane), counting));
+        let mut ahead: Loads = urgent.map(|(of, level)| (of, counting.of(level.backlog))).collect();
+        let level = LevelKey { account, niceness: wish.niceness };
+        let backlog = tenant.and_then(|it| turns.find(level, it)).map(|(_, share)| share.backlog);
+        let of_tenant = counting.of(backlog.unwrap_or_default());
+        let own = tenant.and_then(|it| self.of_own_tenant(account, wish, it, lane, counting));
         let (own, weight) = (own.unwrap_or_default(), weight_of(wish.scoping));
         ahead.add(wish.niceness, own);
-        let steps = (step(own.cost.units, weight), step(cost.units, weight));
-        if let Some((rivals, count, level)) = turns.rivals(level, tenant, steps) {
-            let sample = rivals.take(MAX_SAMPLED).fold(Load::default(), |sum, (share, units)| {
-                let load = counting.of(share.tally);
+        let (strides_before, own_stride) =
+            (stride(own.cost.units, weight), stride(cost.units, weight));
+        if let Some(Competitors { shares, count, level }) =
+            turns.competitors(level, tenant, strides_before, own_stride)
+        {
+            let sample = shares.take(MAX_SAMPLED).fold(Load::default(), |sum, (share, units)| {
+                let load = counting.of(share.backlog);
                 sum + load.part(units, load.cost.units)
             });
-            let all = counting.of(level.tally) - of_tenant;
+            let all = counting.of(level.backlog) - of_tenant;
             let units = sample.cost.units.saturating_mul(count as u64) / MAX_SAMPLED as u64;
             let others =
                 if count <= MAX_SAMPLED { sample } else { all.part(units, all.cost.units) };
@@ -73,26 +77,35 @@ impl Lanes {
     }
 
     fn lane_of(&self, wish: Wish<'_>, tenant: Option<TenantId>) -> Option<(LaneId, &Lane)> {
-        self.members.find((route_of(&self.accounts, wish.scoping).0, wish.niceness, tenant?))
+        let (scope_set, _) = scope_set_of(&self.accounts, wish.scoping);
+        self.requests.find_lane(LaneKey { scope_set, niceness: wish.niceness, tenant: tenant? })
     }
 
     /// Only requests whose scopes are all among its own can't be blocked by another scope.
     fn certainly_ahead(&self, account: AccountId, wish: Wish<'_>, own: Option<&Lane>) -> Loads {
-        let (route, _) = route_of(&self.accounts, wish.scoping);
+        let (scope_set, _) = scope_set_of(&self.accounts, wish.scoping);
         let subset = |chosen: usize| {
             let mut subset = NO_SCOPES;
-            let scopes = route.iter().enumerate().filter(|(at, _)| chosen >> at & 1 == 1);
-            subset.iter_mut().zip(scopes).for_each(|(slot, (_, id))| *slot = *id);
+            let scopes = scope_set.iter().enumerate().filter(|(at, _)| chosen >> at & 1 == 1);
+            for (slot, (_, id)) in subset.iter_mut().zip(scopes) {
+                *slot = *id;
+            }
             subset
         };
-        let routes = (0..1 << route.partition_point(|id| *id != CONNECTION)).map(subset);
-        let urgent = routes.flat_map(|it| self.members.before(it, wish.niceness).take(MAX_SAMPLED));
-        let load_of = |lane: &Lane| Some((lane.niceness, lane.stop_in(account)?.1.tally.present));
+        let scope_sets = (0..1 << scope_set.partition_point(|id| *id != CONNECTION)).map(subset);
+        let urgent = scope_sets
+            .flat_map(|it| self.requests.more_urgent_lanes(it, wish.niceness).take(MAX_SAMPLED));
+        let load_of = |lane: &Lane| {
+            let (_, lane_account) = lane.find_account(account)?;
+            Some((lane.niceness, lane_account.backlog.present))
+        };
         let of_own = own.and_then(|lane| {
-            let Some(before) = lane.waiting.before(wish.place) else { return load_of(lane) };
-            let (stop, _) = lane.stop_in(account)?;
-            let before = before.take(MAX_AT_ONCE).filter_map(|id| self.members.get(id));
-            let sum = before.fold(Load::default(), |sum, it| sum + Load::of(it.0.cost_at(stop)));
+            let Some(before) = lane.waiting.before(wish.position) else { return load_of(lane) };
+            let (account_index, _) = lane.find_account(account)?;
+            let before = before.take(MAX_WORK_PER_STEP).filter_map(|id| self.requests.get(id));
+            let sum = before.fold(Load::default(), |sum, (entry, _)| {
+                sum + Load::of(entry.cost_at(account_index))
+            });
             Some((lane.niceness, sum))
         });
         urgent.filter_map(load_of).chain(of_own).collect()
@@ -104,25 +117,33 @@ impl Lanes {
         &self,
         account: AccountId,
         wish: Wish<'_>,
-        (tenant, own): (TenantId, Option<(LaneId, &Lane)>),
+        tenant: TenantId,
+        own: Option<(LaneId, &Lane)>,
         counting: Counting,
     ) -> Option<Load> {
-        let share_in = |account| self.members.turns().find((account, wish.niceness), tenant);
+        let share_in = |account| {
+            self.requests.turns().find(LevelKey { account, niceness: wish.niceness }, tenant)
+        };
         let blocked_elsewhere = own.and_then(|(_, lane)| {
-            lane.stop_in(account).filter(|(stop, _)| !lane.counts_at(*stop)).map(|it| it.1.tally)
+            let (account_index, lane_account) = lane.find_account(account)?;
+            (!lane.counts_at(account_index)).then_some(lane_account.backlog)
         });
-        let all = counting.of(share_in(account)?.1.tally + blocked_elsewhere.unwrap_or_default());
+        let (_, share) = share_in(account)?;
+        let all = counting.of(share.backlog + blocked_elsewhere.unwrap_or_default());
         let load_of = |(entry, lane): (&Entry, &Lane)| {
             let is_own = own.is_some_and(|(id, _)| id == entry.lane);
-            let stop = lane.stop_in(account).filter(|(stop, _)| is_own || lane.counts_at(*stop));
-            counting.of(stop.and_then(|(stop, _)| entry.tally_at(stop)).unwrap_or_default())
+            let counted =
+                lane.find_account(account).filter(|(index, _)| is_own || lane.counts_at(*index));
+            counting.of(counted.and_then(|(index, _)| entry.backlog_at(index)).unwrap_or_default())
         };
         let (share, _) = share_in(CONNECTION)?;
-        let between = |from, to| self.members.between(share, (from, to));
-        let (mut earlier, mut later) =
-            (between(Place::FIRST, wish.place), between(wish.place, Place::LAST));
+        let between = |from, to| self.requests.between(share, from..to);
+        let (mut earlier, mut later) = (
+            between(QueuePosition::FIRST, wish.position),
+            between(wish.position, QueuePosition::LAST),
+        );
         let (mut before, mut behind) = (Load::default(), Load::default());
-        for _ in 0..MAX_AT_ONCE {
+        for _ in 0..MAX_WORK_PER_STEP {
             match (earlier.next(), later.next()) {
                 (None, _) => return Some(before),
                 (_, None) => return Some(all - behind),
@@ -131,11 +152,11 @@ impl Lanes {
                 }
             }
         }
-        let Some((first, last)) = earlier.next().zip(later.next_back()) else {
+        let Some(((first, _), (last, _))) = earlier.next().zip(later.next_back()) else {
             return Some(before);
         };
         let rest = all - before - behind;
-        let count = wish.place.rank_among(first.0.place, last.0.place, (all - before).count);
+        let count = wish.position.rank_among(first.position, last.position, (all - before).count);
         Some(
             before + (all - before).part(count.min(rest.count) as u64, (all - before).count as u64),
         )

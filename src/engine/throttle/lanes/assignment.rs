@@ -13,10 +13,10 @@ use super::super::following::Granted;
 use super::super::in_flight::ChargedSlots;
 use super::super::line::is_absent;
 use super::super::load::Load;
-use super::members::{EntryId, State};
-use super::obstacle::Tab;
-use super::proposal::Proposed;
-use super::{Lanes, MAX_AT_ONCE, Step};
+use super::constraint::{ChargeTerms, PlannedCost};
+use super::proposal::ProposedScope;
+use super::requests::{EntryId, State};
+use super::{AwaitedCharge, Lanes, MAX_MOVES_PER_PLAN, StepContext};
 use crate::cost::Cost;
 use crate::grant::{Charge, Sequence};
 use crate::hold::{HoldTerms, Places, ReturnedPlaces};
@@ -36,7 +36,7 @@ const BRIEF_REFUSAL: Duration = Duration::from_millis(1);
 
 /// What the scopes of a charge add to its grants.
 #[derive(Debug, Default)]
-pub(in crate::throttle) struct Margins {
+pub(in crate::throttle) struct ScopeTerms {
     /// The longest guard.
     pub guard: Duration,
     /// Set if any scope has a use for reports of calls.
@@ -52,7 +52,7 @@ pub(in crate::throttle) struct Margins {
     following: BTreeSet<ScopeName>,
 }
 
-impl Margins {
+impl ScopeTerms {
     /// Whether a limit of one of these scopes follows its platform.
     pub(in crate::throttle) fn is_following(&self, scoping: Option<&Scoping>) -> bool {
         Scoping::scopes_of(scoping).iter().any(|scope| self.following.contains(scope.name()))
@@ -71,7 +71,7 @@ impl Margins {
 }
 
 /// The calls that can have these slots.
-fn pool(cost: Cost, places: Option<Places>) -> Load {
+fn capacity_of(cost: Cost, places: Option<Places>) -> Load {
     let count = places.and_then(|places| places.count.try_into().ok());
     Load { count: count.unwrap_or(usize::MAX), cost }
 }
@@ -81,10 +81,9 @@ impl Lanes {
     /// [`Lanes::close_proposal`] when its slots are assigned.
     pub(in crate::throttle) fn verdict(&mut self, verdict: &Verdict, delivery: Duration) {
         let Verdict::Scoped(verdict) = verdict else {
-            for Proposed { id, returns, starts, .. } in &mut self.proposed {
+            for ProposedScope { id, returns, starts, .. } in &mut self.proposed {
                 let has_reports = !returns.is_empty() || !starts.is_empty();
-                if let Some(account) = has_reports.then(|| self.accounts.for_report(*id)).flatten()
-                {
+                if has_reports && let Some(account) = self.accounts.for_report(*id) {
                     account.returns.append(returns);
                     account.starts.append(starts);
                 }
@@ -93,17 +92,19 @@ impl Lanes {
         };
         let ScopedVerdict { stamp, ref scopes, .. } = **verdict;
         for (proposed, charged) in self.proposed.iter_mut().zip(scopes) {
-            let Some((account, (limits, class))) =
+            let Some((account, ChargeTerms { limits, class })) =
                 self.accounts.get_mut(proposed.id).zip(proposed.demand.as_ref())
             else {
                 continue;
             };
             (proposed.slots, proposed.places) = (charged.cost, charged.places);
-            charged.places.inspect(|places| account.mirror.took_places(stamp, *places));
+            if let Some(places) = charged.places {
+                account.mirror.took_places(stamp, places);
+            }
             if charged.cost != Cost::ZERO {
                 account.mirror.charged(limits, Charge { stamp, delivery }, charged.cost);
             }
-            let rest = account.tab.planned.total().cost - charged.cost;
+            let rest = account.planned.loads.total().cost - charged.cost;
             let Some(at) = charged.not_before else { continue };
             if at <= stamp + BRIEF_REFUSAL {
                 self.refused_until = self.refused_until.max(at);
@@ -116,31 +117,33 @@ impl Lanes {
     }
 
     /// The margins of the scopes that the last verdict has charged.
-    pub(in crate::throttle) fn margins(&mut self, now: Now, charge: Charge) -> Margins {
-        let mut margins = Margins::default();
+    pub(in crate::throttle) fn scope_terms(&mut self, now: Now, charge: Charge) -> ScopeTerms {
+        let mut scope_terms = ScopeTerms::default();
         for proposed in self.proposed.iter().filter(|proposed| proposed.slots != Cost::ZERO) {
             let Some(account) = self.accounts.get_mut(proposed.id) else { continue };
             let (name, mirror) = (&account.name, &mut account.mirror);
-            margins.leases.extend(proposed.places.map(|it| (name.clone(), it.lease)));
+            scope_terms.leases.extend(proposed.places.map(|it| (name.clone(), it.lease)));
             if mirror.limiter().is_following() {
-                margins.following.insert(name.clone());
+                scope_terms.following.insert(name.clone());
             }
-            margins.counts_until = margins.counts_until.max(mirror.limiter().counts_until(charge));
+            scope_terms.counts_until =
+                scope_terms.counts_until.max(mirror.limiter().counts_until(charge));
             if let Some(times) = mirror.limiter().guard_times() {
-                margins.is_busy |= !mirror.is_lightly_used(now.ledger);
-                margins.guard = margins.guard.max(mirror.limiter().guard());
-                margins.times = Some(margins.times.map_or(times, |others| others.and(times)));
-                margins.scopes.push(name.clone());
+                scope_terms.is_busy |= !mirror.is_lightly_used(now.ledger);
+                scope_terms.guard = scope_terms.guard.max(mirror.limiter().guard());
+                scope_terms.times =
+                    Some(scope_terms.times.map_or(times, |others| others.and(times)));
+                scope_terms.scopes.push(name.clone());
             }
         }
-        margins
+        scope_terms
     }
 
     /// Remembers the scopes of a charge until all of its calls have started.
-    pub(in crate::throttle) fn await_starts(&mut self, charge: Charge, margins: Margins) {
-        if !margins.scopes.is_empty() {
+    pub(in crate::throttle) fn await_starts(&mut self, charge: Charge, scope_terms: ScopeTerms) {
+        if !scope_terms.scopes.is_empty() {
             self.awaited.drain(..self.awaited.len().saturating_sub(MAX_AWAITED - 1));
-            self.awaited.push_back((charge, margins.scopes.into()));
+            self.awaited.push_back(AwaitedCharge { charge, scopes: scope_terms.scopes.into() });
         }
     }
 
@@ -148,36 +151,39 @@ impl Lanes {
     /// Their grants must get the next of these `numbers`.
     pub(in crate::throttle) fn recipients<T>(
         &mut self,
-        step: &mut Step<'_, T>,
+        step: &mut StepContext<'_, T>,
         slots: &ChargedSlots,
         mut numbers: Sequence,
         is_present: &impl Fn(&T, Duration) -> bool,
     ) -> Vec<Waiter<T>> {
-        let mut left = pool(slots.cost, slots.places);
-        let mut free: Vec<_> = self.proposed.iter().map(|it| pool(it.slots, it.places)).collect();
+        let mut left = capacity_of(slots.cost, slots.places);
+        let mut free: Vec<_> =
+            self.proposed.iter().map(|it| capacity_of(it.slots, it.places)).collect();
         // A proposal from before the first lane has no planned calls.
-        let chooses_again =
+        let must_replan =
             self.plan.is_outdated || self.plan.calls.is_empty() || step.queue.has_changes();
-        if chooses_again {
+        if must_replan {
             self.end_plan();
-            self.tab.credit = left;
+            self.planned.credit = left;
             for (proposed, credit) in self.proposed.iter().zip(&free) {
-                self.accounts
-                    .get_mut(proposed.id)
-                    .into_iter()
-                    .for_each(|it| it.tab.credit = *credit);
+                if let Some(account) = self.accounts.get_mut(proposed.id) {
+                    account.planned.credit = *credit;
+                }
             }
         }
-        let (mut budget, mut granted, mut position) = (8 * MAX_AT_ONCE, Vec::new(), 0);
+        let (mut moves_left, mut granted, mut call_index) = (MAX_MOVES_PER_PLAN, Vec::new(), 0);
         while left.cost != Cost::ZERO && left.count > 0 {
-            let next = if chooses_again {
-                self.next_call(&mut budget, step, is_present)
+            let next = if must_replan {
+                self.plan_next_call(&mut moves_left, step, is_present)
             } else {
-                self.plan.calls.get(position).copied()
+                self.plan.calls.get(call_index).copied()
             };
-            position += 1;
+            call_index += 1;
             let Some(id) = next else { break };
-            let Some(index) = self.members.get(id).and_then(|it| it.0.state.index()) else { break };
+            let Some(index) = self.requests.get(id).and_then(|(entry, _)| entry.state.index())
+            else {
+                break;
+            };
             let Some(waiter) = step.queue.waiter(index) else { break };
             if is_absent(waiter, slots.charge.delivery, is_present) {
                 step.queue.suspend(index);
@@ -197,32 +203,37 @@ impl Lanes {
         ids.sort_unstable();
         self.plan.calls.retain(|call| ids.binary_search(call).is_err());
         self.end_plan();
-        let remove = |(id, index)| {
-            let call = Granted {
-                request: step.queue.waiter(index)?.request,
-                number: numbers.next_grant(),
-            };
-            self.charge_scopes(step.now, slots.charge, (id, call));
-            self.members.remove((step.now.ledger, &mut self.accounts), id);
-            step.queue.remove_at(index).inspect(|waiter| self.job_sizes.granted(&waiter.terms))
-        };
-        granted.into_iter().filter_map(remove).collect()
+        let mut recipients = Vec::with_capacity(granted.len());
+        for (id, index) in granted {
+            let Some(waiter) = step.queue.remove_at(index) else { continue };
+            let call = Granted { request: waiter.request, number: numbers.next_grant() };
+            self.charge_scopes(step.now, slots.charge, id, call);
+            self.requests.remove(step.now.ledger, &mut self.accounts, id);
+            self.job_sizes.granted(&waiter.terms);
+            recipients.push(waiter);
+        }
+        recipients
     }
 
     /// Takes the cost of a call from the free slots of its scopes, if all of them have enough that
     /// were charged under its limits and class. A scope that has not gives none to later calls.
     fn take_from_scopes(&self, id: EntryId, free: &mut [Load]) -> bool {
-        let Some((entry, lane)) = self.members.get(id) else { return false };
+        let Some((entry, lane)) = self.requests.get(id) else { return false };
         let scopes = || {
-            let stops = lane.stops.iter().enumerate();
-            stops.filter_map(|(stop, it)| Some((stop, self.accounts.get(it.account)?)))
+            let accounts = lane.accounts.iter().enumerate();
+            accounts.filter_map(|(account_index, it)| {
+                Some((account_index, self.accounts.get(it.account)?))
+            })
         };
-        for (stop, account) in scopes() {
+        for (account_index, account) in scopes() {
             let Some(at) = account.proposed_at else { return false };
             let demand = self.proposed.get(at).and_then(|it| it.demand.as_ref());
-            let Some((slots, (limits, class))) = free.get_mut(at).zip(demand) else { return false };
-            let has_limits = entry.scope(stop).is_some_and(|it| limits.contains_all(it.limits()));
-            if !entry.cost_at(stop).fits_in(slots.cost)
+            let Some((slots, ChargeTerms { limits, class })) = free.get_mut(at).zip(demand) else {
+                return false;
+            };
+            let has_limits =
+                entry.scope(account_index).is_some_and(|it| limits.contains_all(it.limits()));
+            if !entry.cost_at(account_index).fits_in(slots.cost)
                 || slots.count == 0
                 || account.mirror.limiter().class_of(lane.niceness) > *class
                 || account.mirror.policy().is_none() && !has_limits
@@ -231,22 +242,22 @@ impl Lanes {
                 return false;
             }
         }
-        for (stop, account) in scopes() {
+        for (account_index, account) in scopes() {
             if let Some(slots) = account.proposed_at.and_then(|at| free.get_mut(at)) {
-                *slots = *slots - Load::of(entry.cost_at(stop));
+                *slots = *slots - Load::of(entry.cost_at(account_index));
             }
         }
         true
     }
 
     /// Counts a grant in its scopes.
-    fn charge_scopes(&mut self, now: Now, charge: Charge, (id, call): (EntryId, Granted)) {
-        let Some((entry, lane)) = self.members.get(id) else { return };
-        for (stop, it) in lane.stops.iter().enumerate() {
+    fn charge_scopes(&mut self, now: Now, charge: Charge, id: EntryId, call: Granted) {
+        let Some((entry, lane)) = self.requests.get(id) else { return };
+        for (account_index, it) in lane.accounts.iter().enumerate() {
             if let Some(account) = self.accounts.get_mut(it.account)
                 && let Some(proposed) = account.proposed_at.and_then(|at| self.proposed.get_mut(at))
             {
-                let cost = entry.cost_at(stop);
+                let cost = entry.cost_at(account_index);
                 account.mirror.count_pace(
                     now.ledger,
                     charge,
@@ -255,7 +266,9 @@ impl Lanes {
                 );
                 account.mirror.count_call(now.ledger, call, (cost, proposed.slots));
                 proposed.slots = proposed.slots - cost;
-                proposed.places.iter_mut().for_each(|places| places.count -= 1);
+                if let Some(places) = &mut proposed.places {
+                    places.count -= 1;
+                }
             }
         }
     }
@@ -264,37 +277,41 @@ impl Lanes {
     fn end_plan(&mut self) {
         let plan = std::mem::take(&mut self.plan);
         for id in plan.calls.into_iter().rev() {
-            let Some((entry, lane, turns)) = self.members.get_mut(id) else { continue };
+            let Some((entry, lane, turns)) = self.requests.get_mut(id) else { continue };
             entry.state = entry.state.index().map_or(entry.state, State::Waiting);
-            for (stop, it) in lane.stops.iter().enumerate() {
-                turns.unserve(it.share, entry.step_at(stop));
-                let gates = self.accounts.get(it.account).into_iter().flat_map(|it| &it.gates);
-                gates.for_each(|gate| self.gates.rerank(*gate, it.share));
+            for (account_index, it) in lane.accounts.iter().enumerate() {
+                turns.undo_serve(it.share, entry.stride_at(account_index));
+                let Some(account) = self.accounts.get(it.account) else { continue };
+                for gate in &account.gates {
+                    self.gates.invalidate_rank(*gate, it.share);
+                }
             }
-            self.front.rerank(lane.share_at(lane.last_stop()));
-            self.line_up(id);
+            self.ready.invalidate_rank(lane.share_at(lane.connection_index()));
+            self.enqueue(id);
         }
-        self.tab = Tab::default();
+        self.planned = PlannedCost::default();
         for id in plan.scopes {
-            self.accounts.get_mut(id).into_iter().for_each(|account| account.tab = Tab::default());
-            self.stir(id);
+            if let Some(account) = self.accounts.get_mut(id) {
+                account.planned = PlannedCost::default();
+            }
+            self.mark_dirty(id);
         }
     }
 
     /// Returns the slots of the scopes that no request has got.
     pub(in crate::throttle) fn close_proposal(&mut self, now: Now, charge: Option<Charge>) {
         self.end_plan();
-        for Proposed { id, slots: cost, places, .. } in std::mem::take(&mut self.proposed) {
+        for ProposedScope { id, slots: cost, places, .. } in std::mem::take(&mut self.proposed) {
             let places = ReturnedPlaces::unused(places);
             let is_left = cost != Cost::ZERO || places != ReturnedPlaces::None;
             if let Some(charge) = charge.filter(|_| is_left) {
                 self.refund(now, id, SlotReturn { charge, cost, places });
             }
             if let Some(account) = self.accounts.get_mut(id) {
-                (account.proposed_at, account.tab.credit) = (None, Load::default());
+                (account.proposed_at, account.planned.credit) = (None, Load::default());
             }
-            self.accounts.count_user(now.ledger, id, -1);
-            self.stir(id);
+            self.accounts.change_ref_count(now.ledger, id, -1);
+            self.mark_dirty(id);
         }
     }
 }

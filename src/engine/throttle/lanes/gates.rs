@@ -7,22 +7,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::accounts::AccountId;
-use super::members::EntryId;
-use super::obstacle::Obstacle;
-use super::turns::{Rank, ShareId, Turn, Turns};
+use super::constraint::Constraint;
+use super::must_exist;
+use super::requests::EntryId;
+use super::turns::{Rank, ShareId, Turns, VirtualTime};
+use crate::incremental_drop::{free_map_step, free_set_step};
 use crate::pages::PagedSlab;
-use crate::queue::Place;
-use crate::rate::Niceness;
-use crate::shedding::{shed_map, shed_set};
+use crate::queue::QueuePosition;
 use crate::time::LedgerTime;
 
 pub(super) type GateId = usize;
 
-const BEST: Rank = (Niceness::URGENT, 0, Place::FIRST, 0);
-
+/// Whether a gate has reserved capacity for a member, or the member still waits for capacity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Side {
-    Keeping,
+    Reserved,
     Waiting,
 }
 
@@ -30,209 +29,289 @@ pub(super) enum Side {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Member {
     pub share: ShareId,
-    pub place: Place,
+    pub position: QueuePosition,
     pub id: EntryId,
-    pub step: Turn,
+    pub stride: VirtualTime,
     /// The room that it needs.
     pub amount: u64,
 }
 
+/// Sorts members by gate, group and side, and then in order of arrival.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct MemberKey {
+    gate: GateId,
+    share: ShareId,
+    side: Side,
+    position: QueuePosition,
+    id: EntryId,
+}
+
+/// The two members of a gate or group that can change sides next.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Boundary {
+    pub last_reserved: Option<Rank>,
+    pub first_waiting: Option<Rank>,
+}
+
+/// The wait list of one constraint of one scope.
 #[derive(Debug)]
 pub(super) struct Gate {
     pub account: AccountId,
-    pub obstacle: Obstacle,
+    pub constraint: Constraint,
     /// The room of its keepers.
-    pub kept: u64,
+    pub reserved: u64,
     /// The number of keepers and waiters.
     pub members: usize,
     /// The number of heads that have joined it. Some may wait at earlier gates.
-    users: usize,
-    is_stirred: bool,
+    ref_count: usize,
+    is_dirty: bool,
     /// Its key in [`Gates::wakes`].
     wakes_at: Option<LedgerTime>,
 }
 
+/// The members of one gate that belong to the same tenant share.
 #[derive(Debug, Default)]
 struct Group {
     /// The sum of the steps of its keepers.
-    kept: Turn,
+    reserved_strides: VirtualTime,
     /// Its keys in [`Gates::ranks`]: the last keeper, and the first waiter.
-    ends: [Option<Rank>; 2],
+    boundary: Boundary,
 }
 
+/// The gates of all scopes of one connection.
 #[derive(Debug, Default)]
 pub(super) struct Gates {
     all: PagedSlab<Gate>,
     /// With the step of each.
-    members: BTreeMap<(GateId, ShareId, Side, Place, EntryId), Turn>,
+    members: BTreeMap<MemberKey, VirtualTime>,
     groups: BTreeMap<(GateId, ShareId), Group>,
     ranks: BTreeSet<(GateId, Side, Rank)>,
     /// The groups whose ranks have changed.
     stale: Vec<(GateId, ShareId)>,
     /// The gates whose keepers may not be the first heads that fit.
-    stirred: Vec<GateId>,
+    dirty: Vec<GateId>,
     /// When the first waiter of a gate may fit.
     wakes: BTreeSet<(LedgerTime, GateId)>,
 }
 
+impl Member {
+    const fn key(self, gate: GateId, side: Side) -> MemberKey {
+        MemberKey { gate, share: self.share, side, position: self.position, id: self.id }
+    }
+}
+
+impl Boundary {
+    const fn sides(self) -> [(Side, Option<Rank>); 2] {
+        [(Side::Reserved, self.last_reserved), (Side::Waiting, self.first_waiting)]
+    }
+}
+
 impl Gates {
     /// See [`Lanes::shed`](super::Lanes::shed).
-    pub(super) fn shed(&mut self) -> bool {
-        shed_map(&mut self.members)
-            && shed_map(&mut self.groups)
-            && shed_set(&mut self.ranks)
-            && shed_set(&mut self.wakes)
-            && self.all.shed()
+    pub(super) fn free_step(&mut self) -> bool {
+        free_map_step(&mut self.members)
+            && free_map_step(&mut self.groups)
+            && free_set_step(&mut self.ranks)
+            && free_set_step(&mut self.wakes)
+            && self.all.free_step()
     }
 
     pub(super) fn get(&self, id: GateId) -> Option<&Gate> {
-        self.all.get(id)
+        must_exist(self.all.get(id))
     }
 
     /// The gate of an obstacle among those of its account.
-    pub(super) fn find(&self, among: &[GateId], obstacle: &Obstacle) -> Option<(GateId, &Gate)> {
-        let gates = among.iter().filter_map(|id| Some((*id, self.get(*id)?)));
-        gates.into_iter().find(|(_, gate)| gate.obstacle == *obstacle)
+    pub(super) fn find(
+        &self,
+        scope_gates: &[GateId],
+        constraint: &Constraint,
+    ) -> Option<(GateId, &Gate)> {
+        let gates = scope_gates.iter().filter_map(|id| Some((*id, self.get(*id)?)));
+        gates.into_iter().find(|(_, gate)| gate.constraint == *constraint)
     }
 
     /// Counts a head that joins the gate of an obstacle. `among` are the gates of the account.
     pub(super) fn join(
         &mut self,
-        (account, among): (AccountId, &mut Vec<GateId>),
-        obstacle: Obstacle,
+        account: AccountId,
+        scope_gates: &mut Vec<GateId>,
+        constraint: Constraint,
     ) -> GateId {
-        let id = self.find(among, &obstacle).map(|(id, _)| id).unwrap_or_else(|| {
-            let (kept, members, users, is_stirred, wakes_at) = Default::default();
-            let gate = Gate { account, obstacle, kept, members, users, is_stirred, wakes_at };
-            *among.push_mut(self.all.insert(gate))
+        let id = self.find(scope_gates, &constraint).map(|(id, _)| id).unwrap_or_else(|| {
+            let gate = Gate {
+                account,
+                constraint,
+                reserved: 0,
+                members: 0,
+                ref_count: 0,
+                is_dirty: false,
+                wakes_at: None,
+            };
+            *scope_gates.push_mut(self.all.insert(gate))
         });
-        self.all.get_mut(id).into_iter().for_each(|gate| gate.users += 1);
+        if let Some(gate) = must_exist(self.all.get_mut(id)) {
+            gate.ref_count += 1;
+        }
         id
     }
 
     /// Counts a head that has left. If it was the last, removes the gate, and returns its account.
     pub(super) fn leave(&mut self, id: GateId) -> Option<AccountId> {
-        let gate = self.all.get_mut(id)?;
-        gate.users -= 1;
-        if gate.users > 0 {
+        let gate = must_exist(self.all.get_mut(id))?;
+        gate.ref_count -= 1;
+        if gate.ref_count > 0 {
             return None;
         }
         self.wake_at(id, None);
         // The next gate with this id may get the same ranks before these groups are sorted again.
-        for (_, Group { ends, .. }) in self.groups.extract_if((id, 0)..(id + 1, 0), |_, _| true) {
-            for (side, end) in [Side::Keeping, Side::Waiting].into_iter().zip(ends) {
-                end.inspect(|rank| _ = self.ranks.remove(&(id, side, *rank)));
+        for (_, Group { boundary, .. }) in self.groups.extract_if((id, 0)..(id + 1, 0), |_, _| true)
+        {
+            for (side, rank) in boundary.sides() {
+                if let Some(rank) = rank {
+                    self.ranks.remove(&(id, side, rank));
+                }
             }
         }
         self.all.remove(id).map(|gate| gate.account)
     }
 
     pub(super) fn insert(&mut self, id: GateId, side: Side, member: Member) {
-        let Some(gate) = self.all.get_mut(id) else { return };
+        let Some(gate) = must_exist(self.all.get_mut(id)) else { return };
         gate.members += 1;
-        if side == Side::Keeping {
-            gate.kept += member.amount;
-            self.groups.entry((id, member.share)).or_default().kept += member.step;
+        if side == Side::Reserved {
+            gate.reserved += member.amount;
+            self.groups.entry((id, member.share)).or_default().reserved_strides += member.stride;
         }
-        self.members.insert((id, member.share, side, member.place, member.id), member.step);
-        self.rerank(id, member.share);
+        self.members.insert(member.key(id, side), member.stride);
+        self.invalidate_rank(id, member.share);
     }
 
     pub(super) fn remove(&mut self, id: GateId, side: Side, member: Member) {
-        let Some(gate) = self.all.get_mut(id) else { return };
+        let Some(gate) = must_exist(self.all.get_mut(id)) else { return };
         gate.members -= 1;
-        if side == Side::Keeping {
-            gate.kept -= member.amount;
-            self.groups.entry((id, member.share)).or_default().kept -= member.step;
+        if side == Side::Reserved {
+            gate.reserved -= member.amount;
+            self.groups.entry((id, member.share)).or_default().reserved_strides -= member.stride;
         }
-        self.members.remove(&(id, member.share, side, member.place, member.id));
-        self.rerank(id, member.share);
+        let removed = self.members.remove(&member.key(id, side));
+        debug_assert!(removed.is_some(), "the contender is not on this side of the gate");
+        self.invalidate_rank(id, member.share);
     }
 
     /// The heads of a group on one side, in order of arrival, with their steps.
     fn group(
         &self,
-        (id, share): (GateId, ShareId),
+        gate: GateId,
+        share: ShareId,
         side: Side,
-    ) -> impl DoubleEndedIterator<Item = ((Place, EntryId), Turn)> + use<'_> {
-        let (first, last) = ((Place::FIRST, 0), (Place::LAST, EntryId::MAX));
-        let all = (id, share, side, first.0, first.1)..=(id, share, side, last.0, last.1);
-        self.members.range(all).map(|(key, step)| ((key.3, key.4), *step))
+    ) -> impl DoubleEndedIterator<Item = (&MemberKey, &VirtualTime)> {
+        let first = MemberKey { gate, share, side, position: QueuePosition::FIRST, id: 0 };
+        let last = MemberKey { position: QueuePosition::LAST, id: EntryId::MAX, ..first };
+        self.members.range(first..=last)
     }
 
     /// Whether a keeper of the same tenant has arrived after this head.
-    pub(super) fn has_later_keeper(&self, id: GateId, member: Member) -> bool {
-        let last = self.group((id, member.share), Side::Keeping).next_back();
-        last.is_some_and(|(last, _)| last > (member.place, member.id))
+    pub(super) fn has_later_reservation(&self, id: GateId, member: Member) -> bool {
+        let last = self.group(id, member.share, Side::Reserved).next_back();
+        last.is_some_and(|(last, _)| (last.position, last.id) > (member.position, member.id))
     }
 
     /// Whether a keeper of this share has arrived before `place`.
-    pub(super) fn has_earlier_keeper(&self, id: GateId, share: ShareId, place: Place) -> bool {
-        self.group((id, share), Side::Keeping).next().is_some_and(|((first, _), _)| first < place)
+    pub(super) fn has_earlier_reservation(
+        &self,
+        id: GateId,
+        share: ShareId,
+        position: QueuePosition,
+    ) -> bool {
+        self.group(id, share, Side::Reserved)
+            .next()
+            .is_some_and(|(first, _)| first.position < position)
     }
 
     /// Notes that the heads or the turn of a group have changed.
-    pub(super) fn rerank(&mut self, id: GateId, share: ShareId) {
+    pub(super) fn invalidate_rank(&mut self, id: GateId, share: ShareId) {
         if self.stale.last() != Some(&(id, share)) {
             self.stale.push((id, share));
         }
-        self.stir(id);
+        self.mark_dirty(id);
     }
 
     /// Sorts the groups that have changed. [`Gates::ends`] needs this.
-    pub(super) fn refresh(&mut self, turns: &Turns) {
+    pub(super) fn refresh_ranks(&mut self, turns: &Turns) {
         while let Some(key @ (id, share)) = self.stale.pop() {
-            let last = self.group(key, Side::Keeping).next_back();
-            let first = self.group(key, Side::Waiting).next();
-            let group = self.groups.entry(key).or_default();
-            let rank = |ahead, (place, head)| turns.rank(share, ahead, place, head);
-            let ends = [
-                last.and_then(|(head, step)| rank(group.kept - step, head)),
-                first.and_then(|(head, _)| rank(group.kept, head)),
-            ];
-            let changes = std::mem::replace(&mut group.ends, ends).into_iter().zip(ends);
-            for (side, (former, end)) in [Side::Keeping, Side::Waiting].into_iter().zip(changes) {
-                if former != end {
-                    former.inspect(|rank| _ = self.ranks.remove(&(id, side, *rank)));
-                    self.ranks.extend(end.map(|rank| (id, side, rank)));
+            let boundary = self.boundary_of_group(turns, id, share);
+            let previous =
+                std::mem::replace(&mut self.groups.entry(key).or_default().boundary, boundary);
+            for ((side, old), (_, new)) in previous.sides().into_iter().zip(boundary.sides()) {
+                if old == new {
+                    continue;
+                }
+                if let Some(rank) = old {
+                    self.ranks.remove(&(id, side, rank));
+                }
+                if let Some(rank) = new {
+                    self.ranks.insert((id, side, rank));
                 }
             }
-            if ends == [None; 2] {
+            if boundary == Boundary::default() {
                 self.groups.remove(&key);
             }
         }
     }
 
-    /// The keeper of a gate that ranks last, and the waiter that ranks first.
-    pub(super) fn ends(&self, id: GateId) -> (Option<Rank>, Option<Rank>) {
-        let border = (id, Side::Waiting, BEST);
-        let own = |end: Option<&(GateId, Side, Rank)>| end.filter(|it| it.0 == id).map(|it| it.2);
-        (own(self.ranks.range(..border).next_back()), own(self.ranks.range(border..).next()))
-    }
-
-    pub(super) fn stir(&mut self, id: GateId) {
-        if self.all.get_mut(id).is_some_and(|it| !std::mem::replace(&mut it.is_stirred, true)) {
-            self.stirred.push(id);
+    /// Computes the current boundary of a group from the group's members.
+    fn boundary_of_group(&self, turns: &Turns, id: GateId, share: ShareId) -> Boundary {
+        let last = self.group(id, share, Side::Reserved).next_back();
+        let first = self.group(id, share, Side::Waiting).next();
+        let strides = last
+            .and_then(|_| self.groups.get(&(id, share)))
+            .map_or(0, |group| group.reserved_strides);
+        let rank = |ahead, key: &MemberKey| turns.rank(share, ahead, key.position, key.id);
+        Boundary {
+            last_reserved: last.and_then(|(key, stride)| rank(strides - stride, key)),
+            first_waiting: first.and_then(|(key, _)| rank(strides, key)),
         }
     }
 
-    pub(super) const fn are_stirred(&self) -> bool {
-        !self.stirred.is_empty()
+    /// The keeper of a gate that ranks last, and the waiter that ranks first.
+    pub(super) fn boundary(&self, id: GateId) -> Boundary {
+        let border = (id, Side::Waiting, Rank::BEST);
+        let of_this_gate = |&(gate, _, rank): &(GateId, Side, Rank)| (gate == id).then_some(rank);
+        Boundary {
+            last_reserved: self.ranks.range(..border).next_back().and_then(of_this_gate),
+            first_waiting: self.ranks.range(border..).next().and_then(of_this_gate),
+        }
+    }
+
+    /// Schedules an update of a gate. Does nothing if the gate has been removed.
+    pub(super) fn mark_dirty(&mut self, id: GateId) {
+        if let Some(gate) = self.all.get_mut(id)
+            && !gate.is_dirty
+        {
+            gate.is_dirty = true;
+            self.dirty.push(id);
+        }
+    }
+
+    pub(super) const fn has_dirty(&self) -> bool {
+        !self.dirty.is_empty()
     }
 
     /// Removes a gate that is stirred, or whose time has come.
     pub(super) fn pop_due(&mut self, now: LedgerTime) -> Option<GateId> {
-        let is_due = |(at, _): &&(LedgerTime, GateId)| *at <= now;
-        let id = self.stirred.pop().or_else(|| self.wakes.first().filter(is_due).map(|it| it.1))?;
-        self.all.get_mut(id).into_iter().for_each(|gate| gate.is_stirred = false);
+        let due = || self.wakes.first().filter(|(at, _)| *at <= now).map(|(_, id)| *id);
+        let id = self.dirty.pop().or_else(due)?;
+        if let Some(gate) = self.all.get_mut(id) {
+            gate.is_dirty = false;
+        }
         Some(id)
     }
 
     /// Sets when the first waiter of a gate may fit, if time alone can let it.
     pub(super) fn wake_at(&mut self, id: GateId, at: Option<LedgerTime>) {
         let Some(gate) = self.all.get_mut(id).filter(|gate| gate.wakes_at != at) else { return };
-        if let Some(former) = std::mem::replace(&mut gate.wakes_at, at) {
-            self.wakes.remove(&(former, id));
+        if let Some(previous) = std::mem::replace(&mut gate.wakes_at, at) {
+            self.wakes.remove(&(previous, id));
         }
         self.wakes.extend(at.map(|at| (at, id)));
     }

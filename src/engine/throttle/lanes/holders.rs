@@ -13,12 +13,12 @@ use std::ops::Range;
 use std::time::Duration;
 
 use super::super::{LedgerClock, Now};
-use super::members::{EntryId, State};
-use super::{AccountId, Lanes};
+use super::requests::{EntryId, State};
+use super::{AccountId, Lanes, must_exist};
 use crate::fault::Fault;
 use crate::grant::Sequence;
-use crate::queue::{Place, Waiter};
-use crate::shedding::{shed_map, shed_set};
+use crate::incremental_drop::{free_map_step, free_set_step};
+use crate::queue::{QueuePosition, Waiter};
 use crate::ticket::Ticket;
 use crate::time::LedgerTime;
 
@@ -53,32 +53,32 @@ pub(super) struct Holders {
     /// Ledger time falls back when the leader changes, and this clock does not follow it. Other
     /// owners order tickets by their times, so a later request must never get an earlier one.
     clock: Option<LedgerClock>,
-    by_place: BTreeMap<Place, Holder>,
+    by_position: BTreeMap<QueuePosition, Holder>,
     /// When each gets its next state.
-    changes: BTreeSet<(LedgerTime, Place)>,
+    timers: BTreeSet<(LedgerTime, QueuePosition)>,
     expected: BTreeSet<EntryId>,
     /// Whether the limits of a scope have changed since they have joined their gates.
-    pub are_outdated: bool,
+    pub must_rejoin_gates: bool,
 }
 
 impl Holders {
     /// See [`Lanes::shed`].
-    pub(super) fn shed(&mut self) -> bool {
-        shed_map(&mut self.by_place) && shed_set(&mut self.changes)
+    pub(super) fn free_step(&mut self) -> bool {
+        free_map_step(&mut self.by_position) && free_set_step(&mut self.timers)
     }
 
     pub(super) fn next_change(&self) -> Option<LedgerTime> {
-        self.changes.first().map(|(at, _)| *at)
+        self.timers.first().map(|(at, _)| *at)
     }
 
-    fn insert(&mut self, place: Place, holder: Holder) {
-        self.changes.insert((holder.changes_at, place));
-        self.by_place.insert(place, holder);
+    fn insert(&mut self, position: QueuePosition, holder: Holder) {
+        self.timers.insert((holder.changes_at, position));
+        self.by_position.insert(position, holder);
     }
 
-    fn remove(&mut self, place: Place) -> Option<Holder> {
-        let holder = self.by_place.remove(&place)?;
-        self.changes.remove(&(holder.changes_at, place));
+    fn remove(&mut self, position: QueuePosition) -> Option<Holder> {
+        let holder = self.by_position.remove(&position)?;
+        self.timers.remove(&(holder.changes_at, position));
         Some(holder)
     }
 }
@@ -86,7 +86,7 @@ impl Holders {
 impl Lanes {
     /// The number of holders that are known.
     pub(in crate::throttle) fn deferred(&self) -> usize {
-        self.holders.by_place.len()
+        self.holders.by_position.len()
     }
 
     /// Whether a request was deferred, even if it has come back since.
@@ -95,8 +95,11 @@ impl Lanes {
     }
 
     /// When the holder with this place keeps its room.
-    pub(in crate::throttle) fn expected(&self, place: Place) -> Option<Range<LedgerTime>> {
-        self.holders.by_place.get(&place).map(|holder| holder.expected.clone())
+    pub(in crate::throttle) fn expected(
+        &self,
+        position: QueuePosition,
+    ) -> Option<Range<LedgerTime>> {
+        self.holders.by_position.get(&position).map(|holder| holder.expected.clone())
     }
 
     /// Issues the ticket of a waiter that leaves the queue next, and keeps it in its lane.
@@ -107,13 +110,21 @@ impl Lanes {
         Due { at: due, expected, account, ahead }: Due,
         sequence: &Sequence,
     ) -> Ticket {
-        let (place, accounts) = (waiter.place(), (now.ledger, &mut self.accounts));
-        let id = self.members.insert(accounts, &waiter.terms, place, State::Away);
-        let lane = self.members.get(id).map(|(_, lane)| lane);
-        let stop = lane.and_then(|it| it.stop_in(account).filter(|at| at.0 != it.last_stop()));
-        self.members.mark_blocked(id, stop.map(|(stop, _)| stop));
-        self.forget_holder(now, place);
-        self.holders.insert(place, Holder { id, changes_at: expected.start, expected });
+        let position = waiter.position();
+        let id = self.requests.insert(
+            now.ledger,
+            &mut self.accounts,
+            &waiter.terms,
+            position,
+            State::Away,
+        );
+        let blocked_at = self.requests.get(id).and_then(|(_, lane)| {
+            let (account_index, _) = lane.find_account(account)?;
+            (account_index != lane.connection_index()).then_some(account_index)
+        });
+        self.requests.mark_blocked(id, blocked_at);
+        self.forget_holder(now, position);
+        self.holders.insert(position, Holder { id, changes_at: expected.start, expected });
         let clock = self.holders.clock.get_or_insert(LedgerClock::starting(now.ledger, now.local));
         clock.learn(now.ledger, now.local);
         let since = waiter.ticket_since().unwrap_or(clock.now(waiter.arrived_at).ledger);
@@ -125,53 +136,55 @@ impl Lanes {
     /// Forgets up to `count` holders, those that are due last.
     pub(in crate::throttle) fn forget_last(&mut self, now: Now, count: usize) {
         for _ in 0..count {
-            let Some(&(_, place)) = self.holders.changes.last() else { break };
-            self.forget_holder(now, place);
+            let Some(&(_, position)) = self.holders.timers.last() else { break };
+            self.forget_holder(now, position);
         }
     }
 
-    pub(super) fn forget_holder(&mut self, now: Now, place: Place) {
-        if let Some(Holder { id, .. }) = self.holders.remove(place) {
-            self.give_up_on(id);
-            self.members.remove((now.ledger, &mut self.accounts), id);
+    pub(super) fn forget_holder(&mut self, now: Now, position: QueuePosition) {
+        if let Some(Holder { id, .. }) = self.holders.remove(position) {
+            self.mark_holder_overdue(id);
+            self.requests.remove(now.ledger, &mut self.accounts, id);
         }
     }
 
     /// Ceases to keep room for a holder, and to count it.
-    pub(super) fn give_up_on(&mut self, id: EntryId) {
+    pub(super) fn mark_holder_overdue(&mut self, id: EntryId) {
         if self.holders.expected.remove(&id) {
-            self.retire(id);
+            self.stop_contending(id);
         }
-        self.members.mark_overdue(id);
+        self.requests.mark_overdue(id);
     }
 
     /// Gives one holder its next state, if the time has come. Returns whether it has.
     pub(super) fn advance_holder(&mut self, now: Now) -> bool {
-        if std::mem::take(&mut self.holders.are_outdated) {
+        if std::mem::take(&mut self.holders.must_rejoin_gates) {
             for id in self.holders.expected.clone() {
-                self.retire(id);
-                self.expect(now, id);
+                self.stop_contending(id);
+                self.expect_holder(now, id);
             }
         }
-        let due = self.holders.changes.first().filter(|(at, _)| *at <= now.ledger);
-        let Some(&(_, place)) = due else { return false };
-        let Some(holder @ Holder { id, .. }) = self.holders.remove(place) else { return false };
+        let due = self.holders.timers.first().filter(|(at, _)| *at <= now.ledger);
+        let Some(&(_, position)) = due else { return false };
+        let Some(holder @ Holder { id, .. }) = must_exist(self.holders.remove(position)) else {
+            return false;
+        };
         let (until, forgotten_at) = (holder.expected.end, holder.expected.end + TURN_KEPT_FOR);
         let changes_at = if now.ledger < until {
             if self.holders.expected.len() < MAX_EXPECTED
                 && !Fault::HolderNeverExpected.is_planted()
             {
                 self.holders.expected.insert(id);
-                self.expect(now, id);
+                self.expect_holder(now, id);
             }
             until
         } else {
-            self.give_up_on(id);
+            self.mark_holder_overdue(id);
             forgotten_at
         };
-        self.holders.insert(place, Holder { changes_at, ..holder });
+        self.holders.insert(position, Holder { changes_at, ..holder });
         if forgotten_at <= now.ledger {
-            self.forget_holder(now, place);
+            self.forget_holder(now, position);
         }
         true
     }

@@ -32,14 +32,14 @@ mod accounts;
 mod admission;
 mod ahead;
 mod assignment;
-mod front;
+mod constraint;
 mod gates;
 mod holders;
 mod job_sizes;
-mod members;
-mod obstacle;
-mod passage;
+mod movement;
 mod proposal;
+mod ready;
+mod requests;
 mod tenants;
 mod turns;
 
@@ -51,13 +51,13 @@ pub(super) use self::ahead::Counting;
 pub(super) use self::holders::Due;
 
 use self::accounts::{Account, Accounts};
-use self::front::Front;
+use self::constraint::PlannedCost;
 use self::gates::Gates;
 use self::holders::Holders;
 use self::job_sizes::JobSizes;
-use self::members::Members;
-use self::obstacle::Tab;
-use self::proposal::{Plan, Proposed};
+use self::proposal::{Plan, ProposedScope};
+use self::ready::ReadyQueue;
+use self::requests::Requests;
 use super::mirror::Mirror;
 use super::{Effect, Now, UNUSED_FOR};
 use crate::grant::{Charge, GrantNumber, RequestId};
@@ -71,40 +71,59 @@ use crate::scope::{ScopeName, Scoping};
 use crate::time::LedgerTime;
 
 /// The most moves of one step, and the most scopes that it checks.
-const MAX_AT_ONCE: usize = 1024;
+const MAX_WORK_PER_STEP: usize = 1024;
+
+/// The most moves while one plan is made. Each planned call may cause several moves at gates.
+const MAX_MOVES_PER_PLAN: usize = 8 * MAX_WORK_PER_STEP;
 
 /// The lanes and the scopes of one connection.
 #[derive(Debug, Default)]
 pub(super) struct Lanes {
     accounts: Accounts,
-    members: Members,
+    requests: Requests,
     gates: Gates,
-    front: Front,
+    ready: ReadyQueue,
     holders: Holders,
     job_sizes: JobSizes,
     /// What the next proposal, or the one in flight, takes of the connection itself.
-    tab: Tab,
+    planned: PlannedCost,
     plan: Plan,
     /// The scopes of the proposal in flight, in its order.
-    proposed: Vec<Proposed>,
+    proposed: Vec<ProposedScope>,
     /// The requests that leave unless the next proposal is for them. Some may have left already.
-    hasty: Vec<RequestId>,
+    non_waiting: Vec<RequestId>,
     /// The scopes of the charges whose starts are awaited, in the order of their stamps.
-    awaited: VecDeque<(Charge, Box<[ScopeName]>)>,
+    awaited: VecDeque<AwaitedCharge>,
     /// Changed policies, and the scope from which on they are still to be applied.
-    sweep: Option<(ConnectionKey, Policies, AccountId)>,
+    sweep: Option<PolicySweep>,
     /// When the connection may have room for the first head.
-    room_at: Option<LedgerTime>,
+    capacity_at: Option<LedgerTime>,
     /// The end of a brief refusal by the ledger. No calls are planned before it.
     refused_until: LedgerTime,
     /// Whether the last step has left heads to move.
-    is_behind: bool,
+    has_pending_moves: bool,
     /// When a request last had scopes or a tenant.
     used_at: LedgerTime,
 }
 
+/// A committed charge whose calls have not all started yet.
+#[derive(Debug)]
+struct AwaitedCharge {
+    charge: Charge,
+    scopes: Box<[ScopeName]>,
+}
+
+/// A change of policies that is applied to one batch of scopes in each step.
+#[derive(Debug)]
+struct PolicySweep {
+    key: ConnectionKey,
+    policies: Policies,
+    /// The first scope of the next batch.
+    next: AccountId,
+}
+
 /// What one step needs of the connection itself.
-pub(super) struct Step<'a, T> {
+pub(super) struct StepContext<'a, T> {
     pub now: Now,
     pub slowest: Duration,
     pub queue: &'a mut Queue<T>,
@@ -114,7 +133,7 @@ pub(super) struct Step<'a, T> {
 
 impl Lanes {
     /// The number of scopes in memory.
-    pub(super) fn len(&self) -> usize {
+    pub(super) fn scope_count(&self) -> usize {
         self.accounts.len()
     }
 
@@ -143,22 +162,24 @@ impl Lanes {
     }
 
     /// Changes the mirror of a scope, if it is in memory.
-    pub(super) fn change(&mut self, name: &ScopeName, change: impl FnOnce(&mut Mirror)) {
+    pub(super) fn update_mirror(&mut self, name: &ScopeName, change: impl FnOnce(&mut Mirror)) {
         if let Some(id) = self.accounts.find(name) {
-            self.accounts.revise(id, change);
-            self.stir(id);
+            self.accounts.update_mirror(id, change);
+            self.mark_dirty(id);
         }
     }
 
     /// Updates the gates of a scope with the next step, because its room may have changed.
-    fn stir(&mut self, id: AccountId) {
-        let gates = self.accounts.get(id).into_iter().flat_map(|account| &account.gates);
-        gates.for_each(|gate| self.gates.stir(*gate));
+    fn mark_dirty(&mut self, id: AccountId) {
+        let Some(account) = self.accounts.get(id) else { return };
+        for gate in &account.gates {
+            self.gates.mark_dirty(*gate);
+        }
     }
 
     /// Begins to apply changed policies to the scopes of the connection `key`.
-    pub(super) fn follow_policies(&mut self, key: &ConnectionKey, policies: &Policies) {
-        self.sweep = Some((key.clone(), policies.clone(), 0));
+    pub(super) fn start_policy_sweep(&mut self, key: &ConnectionKey, policies: &Policies) {
+        self.sweep = Some(PolicySweep { key: key.clone(), policies: policies.clone(), next: 0 });
     }
 
     /// Takes back what a request was charged in its scopes.
@@ -166,7 +187,8 @@ impl Lanes {
         &mut self,
         now: Now,
         scoping: Option<&Scoping>,
-        (SlotReturn { charge, cost, .. }, grant): (SlotReturn, GrantNumber),
+        SlotReturn { charge, cost, .. }: SlotReturn,
+        grant: GrantNumber,
     ) {
         for scope in Scoping::scopes_of(scoping) {
             if let Some(id) = self.accounts.find(scope.name())
@@ -187,7 +209,7 @@ impl Lanes {
             Some(last) => last.cost = last.cost + slot.cost,
             None => account.returns.push(slot),
         }
-        self.stir(id);
+        self.mark_dirty(id);
     }
 
     /// The slots of scopes that are still to be returned to the ledger.
@@ -198,15 +220,15 @@ impl Lanes {
     /// Counts a charge from the last start of its calls, in all of its scopes.
     pub(super) fn started(&mut self, starts: &[ChargeStart]) {
         let Some(start) = starts.first() else { return };
-        let position = self.awaited.binary_search_by_key(&start.charge.stamp, |(of, _)| of.stamp);
-        let Some((_, names)) = position.ok().and_then(|at| self.awaited.remove(at)) else { return };
-        for name in names {
+        let index = self.awaited.binary_search_by_key(&start.charge.stamp, |it| it.charge.stamp);
+        let Some(awaited) = index.ok().and_then(|at| self.awaited.remove(at)) else { return };
+        for name in awaited.scopes {
             if let Some(id) = self.accounts.find(&name)
                 && let Some(account) = self.accounts.for_report(id)
             {
                 account.mirror.record_starts(starts);
                 account.starts.extend(starts);
-                self.stir(id);
+                self.mark_dirty(id);
             }
         }
     }
@@ -214,52 +236,56 @@ impl Lanes {
     /// The limiter of a scope and the waiters that it blocks at each niceness, if it is in memory.
     pub(super) fn scope(&self, name: &ScopeName) -> Option<(&Limiter, Vec<(Niceness, usize)>)> {
         let (id, mirror) = self.find(name)?;
-        let levels = self.members.turns().levels(id).map(|(of, level)| (of, level.blocked));
+        let levels = self.requests.turns().levels(id).map(|(of, level)| (of, level.blocked));
         Some((mirror.limiter(), levels.filter(|(_, count)| *count > 0).collect()))
     }
 
     /// The scopes that block requests, with their number, most first.
     pub(super) fn blocking(&self) -> impl Iterator<Item = (&ScopeName, &Limiter, usize)> {
-        self.members.turns().most_blocking().filter_map(|(id, waiting)| {
+        self.requests.turns().most_blocking().filter_map(|(id, waiting)| {
             self.accounts.get(id).map(|it| (&it.name, it.mirror.limiter(), waiting))
         })
     }
 
     /// The number of fairness keys with waiting requests.
-    pub(super) const fn tenants(&self) -> usize {
-        self.members.tenants().named()
+    pub(super) const fn tenant_count(&self) -> usize {
+        self.requests.tenants().keys_with_waiters()
     }
 
     /// Applies changed policies to the next scopes.
     pub(super) fn sweep_policies(&mut self, now: Now) {
-        let Some(&(_, _, first)) = self.sweep.as_ref() else { return };
-        let end = self.accounts.capacity().min(first + MAX_AT_ONCE);
-        (first..end).for_each(|id| self.follow_policy(now.ledger, id));
+        let Some(PolicySweep { next: first, .. }) = self.sweep else { return };
+        let end = self.accounts.capacity().min(first + MAX_WORK_PER_STEP);
+        for id in first..end {
+            if self.accounts.contains(id) {
+                self.apply_policy(now.ledger, id);
+            }
+        }
         let rest = self.sweep.take().filter(|_| end < self.accounts.capacity());
-        self.sweep = rest.map(|(key, policies, _)| (key, policies, end));
+        self.sweep = rest.map(|sweep| PolicySweep { next: end, ..sweep });
     }
 
     /// Applies the policies of a running sweep to one scope.
-    fn follow_policy(&mut self, now: LedgerTime, id: AccountId) {
-        let Some((key, policies, _)) = &self.sweep else { return };
+    fn apply_policy(&mut self, now: LedgerTime, id: AccountId) {
+        let Some(PolicySweep { key, policies, .. }) = &self.sweep else { return };
         let Some(Account { name, mirror, .. }) = self.accounts.get_mut(id) else { return };
         let policy = policies.effective_limits(&key.with_scope(name)).map(|(_, limits)| limits);
         let (has_other_calendar, has_other_policy) =
             (mirror.set_calendar(policies.calendar()), mirror.policy() != policy);
         if has_other_policy {
             mirror.set_policy(now, policy.cloned());
-            self.holders.are_outdated = true;
+            self.holders.must_rejoin_gates = true;
         }
         if has_other_calendar || has_other_policy {
-            self.stir(id);
+            self.mark_dirty(id);
         }
     }
 
     /// Does a step of forgetting the scopes that are no longer in use.
-    pub(super) fn tidy(&mut self, now: Now) {
+    pub(super) fn evict_unused_scopes(&mut self, now: Now) {
         // Waiters that are not followed yet do not count as users of their scopes.
-        for _ in 0..MAX_AT_ONCE {
-            if self.is_behind || !self.accounts.check_next(now.ledger) {
+        for _ in 0..MAX_WORK_PER_STEP {
+            if self.has_pending_moves || !self.accounts.evict_next(now.ledger) {
                 break;
             }
         }
@@ -268,27 +294,41 @@ impl Lanes {
     /// When there is work without an event. Scopes report only while no proposal is in flight.
     pub(super) fn next_wake(&self, now: Now, may_propose: bool) -> Option<LedgerTime> {
         let has_reports = may_propose && self.accounts.has_reports();
-        if self.is_behind || self.gates.are_stirred() || self.sweep.is_some() || has_reports {
+        if self.has_pending_moves || self.gates.has_dirty() || self.sweep.is_some() || has_reports {
             return Some(now.ledger);
         }
         let unused_at = Some(self.used_at + UNUSED_FOR).filter(|at| *at > now.ledger);
-        let room_at = self.room_at.filter(|_| may_propose);
-        let timers =
-            [self.gates.next_wake(), self.holders.next_change(), self.accounts.next_check()];
-        timers.into_iter().chain([room_at, unused_at]).flatten().min()
+        let capacity_at = self.capacity_at.filter(|_| may_propose);
+        let timers = [
+            self.gates.next_wake(),
+            self.holders.next_change(),
+            self.accounts.next_eviction_check(),
+        ];
+        timers.into_iter().chain([capacity_at, unused_at]).flatten().min()
     }
 
     /// Frees a part of the memory, after which this is of no use. Returns whether little is left.
-    pub(super) fn shed(&mut self) -> bool {
-        self.members.shed()
-            && self.gates.shed()
-            && self.front.shed()
-            && self.holders.shed()
-            && self.accounts.shed()
+    pub(super) fn free_step(&mut self) -> bool {
+        self.requests.free_step()
+            && self.gates.free_step()
+            && self.ready.free_step()
+            && self.holders.free_step()
+            && self.accounts.free_step()
     }
 
     /// Whether nothing is lost if this is dropped while no request waits.
     pub(super) fn is_unused(&self, now: Now) -> bool {
         self.accounts.len() == 0 && self.deferred() == 0 && self.used_at + UNUSED_FOR <= now.ledger
     }
+}
+
+/// Passes on the result of a lookup that can only fail if an index is broken.
+///
+/// Debug builds panic on `None`. In release builds the caller skips the item, because a panic would
+/// interrupt every connection of the shard.
+#[inline]
+#[cfg_attr(debug_assertions, track_caller)]
+fn must_exist<T>(found: Option<T>) -> Option<T> {
+    debug_assert!(found.is_some(), "an index of the lanes refers to a missing item");
+    found
 }

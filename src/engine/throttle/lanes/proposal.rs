@@ -8,18 +8,21 @@ use super::super::load::Load;
 use super::super::mirror::Mirror;
 use super::super::{Now, Patience};
 use super::accounts::AccountId;
-use super::members::{EntryId, State};
-use super::obstacle::{Obstacle, Tab};
+use super::constraint::{ChargeTerms, Constraint, PlannedCost};
+use super::gates::GateId;
+use super::movement::ScopeConstraint;
+use super::ready::ReadyKey;
+use super::requests::{EntryId, JoinedGate, State};
 use super::turns::Rank;
-use super::{Lanes, MAX_AT_ONCE, Step};
+use super::{Lanes, MAX_MOVES_PER_PLAN, StepContext};
 use crate::cost::Cost;
 use crate::fault::Fault;
 use crate::grant::RequestId;
 use crate::hold::Places;
 use crate::ledger::{Action, ChargeStart, Demand, ScopeSlots, ScopedCall, ScopedSlots, SlotReturn};
 use crate::limiter::{Availability, RETRY_IF_IMPOSSIBLE};
-use crate::queue::{Place, Queue};
-use crate::rate::{Limits, Niceness};
+use crate::queue::{Queue, QueuePosition};
+use crate::rate::Niceness;
 use crate::scope::MAX_SCOPES;
 use crate::time::LedgerTime;
 
@@ -28,10 +31,10 @@ const MAX_SCOPES_PER_PROPOSAL: usize = 256;
 
 /// A scope of the proposal in flight.
 #[derive(Debug)]
-pub(super) struct Proposed {
+pub(super) struct ProposedScope {
     pub id: AccountId,
     /// The limits and the class under which its slots are demanded.
-    pub demand: Option<(Limits, Niceness)>,
+    pub demand: Option<ChargeTerms>,
     /// What must be proposed again if the ledger has applied nothing.
     pub returns: Vec<SlotReturn>,
     pub starts: Vec<ChargeStart>,
@@ -49,33 +52,37 @@ pub(super) struct Plan {
     /// Whether the calls may no longer be the first requests.
     pub is_outdated: bool,
     /// The highest niceness and the latest place of the calls.
-    last: Option<(Niceness, Place)>,
+    max_niceness: Option<Niceness>,
+    /// The latest queue position among the calls.
+    max_position: Option<QueuePosition>,
+    /// The shortest delivery bound among the accounts of the calls. Zero means no bound.
     delivery: Duration,
     /// Whether it has ended before a head that may have room.
-    is_cut: bool,
+    is_truncated: bool,
 }
 
 /// Why the first head is not the next call.
-enum Hindrance {
+enum NotPlanned {
     /// It has moved or left.
     Moved,
     /// It needs a proposal of its own.
-    Cut,
+    NeedsNextProposal,
     /// The connection has no room for it. `None` if only an event can make room.
-    NoRoom(Option<LedgerTime>),
+    NoCapacity(Option<LedgerTime>),
 }
 
 /// For each stop, the limits and the class of its tab with one more call.
-type Demands = [Option<(Limits, Niceness)>; MAX_SCOPES + 1];
+type TermsPerAccount = [Option<ChargeTerms>; MAX_SCOPES + 1];
 
 impl Plan {
     /// Notes a request that begins to wait.
-    pub(super) fn notice(&mut self, niceness: Niceness, place: Place) {
-        self.is_outdated |= self.last.is_some_and(|last| niceness < last.0 || place < last.1);
+    pub(super) fn on_enqueued(&mut self, niceness: Niceness, position: QueuePosition) {
+        self.is_outdated |= self.max_niceness.is_some_and(|max| niceness < max)
+            || self.max_position.is_some_and(|max| position < max);
     }
 
     /// Notes a call whose request has left.
-    pub(super) fn forget(&mut self, id: EntryId) {
+    pub(super) fn remove_call(&mut self, id: EntryId) {
         self.calls.retain(|call| *call != id);
         self.is_outdated = true;
     }
@@ -85,210 +92,243 @@ impl Lanes {
     /// Plans the next calls, and returns their demand at the connection.
     pub(in crate::throttle) fn plan<T>(
         &mut self,
-        step: &mut Step<'_, T>,
+        step: &mut StepContext<'_, T>,
         is_present: &impl Fn(&T, Duration) -> bool,
     ) -> Option<Demand> {
-        // Moves at gates count too, and each call may cause several.
-        let mut budget = 8 * MAX_AT_ONCE;
-        self.plan.is_cut = step.now.ledger < self.refused_until;
-        if self.plan.is_cut {
+        let mut moves_left = MAX_MOVES_PER_PLAN;
+        self.plan.is_truncated = step.now.ledger < self.refused_until;
+        if self.plan.is_truncated {
             self.settle(step);
-            self.room_at = Some(self.refused_until);
+            self.capacity_at = Some(self.refused_until);
             return None;
         }
-        while self.next_call(&mut budget, step, is_present).is_some() {}
-        let (first, lane) = self.members.get(*self.plan.calls.first()?)?;
-        let (least, most) = (first.cost_at(lane.last_stop()), self.tab.planned.total().cost);
-        let (limits, class) = self.tab.demand.clone()?;
+        while self.plan_next_call(&mut moves_left, step, is_present).is_some() {}
+        let (first, lane) = self.requests.get(*self.plan.calls.first()?)?;
+        let (least, most) =
+            (first.cost_at(lane.connection_index()), self.planned.loads.total().cost);
+        let ChargeTerms { limits, class } = self.planned.demand.clone()?;
         Some(Demand { limits, delivery: self.plan.delivery, least, most, class })
     }
 
     /// Adds the first head that has room to the plan.
-    pub(super) fn next_call<T>(
+    pub(super) fn plan_next_call<T>(
         &mut self,
-        budget: &mut usize,
-        step: &mut Step<'_, T>,
+        moves_left: &mut usize,
+        step: &mut StepContext<'_, T>,
         is_present: &impl Fn(&T, Duration) -> bool,
     ) -> Option<EntryId> {
-        self.room_at = None;
-        while self.settle_within(budget, step) {
-            let first @ (.., id) = self.front.first()?;
-            match self.examine(first, step, is_present) {
-                Ok(demands) => {
-                    self.take(id, demands);
-                    return Some(id);
+        self.capacity_at = None;
+        while self.settle_within(moves_left, step) {
+            let first = self.ready.first()?;
+            match self.check_first_head(first, step, is_present) {
+                Ok(terms) => {
+                    self.add_to_plan(first.id, terms);
+                    return Some(first.id);
                 }
-                Err(Hindrance::Moved) => *budget -= 1,
-                Err(Hindrance::Cut) => break,
-                Err(Hindrance::NoRoom(at)) => {
-                    self.room_at = at;
+                Err(NotPlanned::Moved) => *moves_left -= 1,
+                Err(NotPlanned::NeedsNextProposal) => break,
+                Err(NotPlanned::NoCapacity(at)) => {
+                    self.capacity_at = at;
                     return None;
                 }
             }
         }
-        self.plan.is_cut = true;
+        self.plan.is_truncated = true;
         None
     }
 
-    fn examine<T>(
+    /// Decides whether the first ready head can be the next call of the plan. A head that a scope
+    /// blocks joins a gate here.
+    fn check_first_head<T>(
         &mut self,
-        first @ (niceness, _, _, id): Rank,
-        step: &mut Step<'_, T>,
+        first @ Rank { niceness, id, .. }: Rank,
+        step: &mut StepContext<'_, T>,
         is_present: &impl Fn(&T, Duration) -> bool,
-    ) -> Result<Demands, Hindrance> {
+    ) -> Result<TermsPerAccount, NotPlanned> {
         if self.refuse_oversized(id, step) {
-            return Err(Hindrance::Moved);
+            return Err(NotPlanned::Moved);
         }
-        let (demands, is_widened) = self.demands_with(id, step).ok_or(Hindrance::Cut)?;
+        let (terms, has_extra_limits) =
+            self.terms_with(id, step).ok_or(NotPlanned::NeedsNextProposal)?;
         let now = step.now.ledger;
-        let obstacle = self.obstacle_of(id, now);
-        if !matches!(obstacle, Some((_, Obstacle::Closure))) && self.catch_up(id) {
-            return Err(Hindrance::Moved);
+        let constraint = self.blocking_constraint(id, now);
+        if constraint.is_none_or(|found| found.constraint != Constraint::Closed)
+            && self.catch_up(id)
+        {
+            return Err(NotPlanned::Moved);
         }
-        match obstacle {
+        match constraint {
             // Its own limits may have room.
-            Some(_) if is_widened => return Err(Hindrance::Cut),
+            Some(_) if has_extra_limits => return Err(NotPlanned::NeedsNextProposal),
             Some(_) if Fault::BlockedScopeHoldsUp.is_planted() => {
-                return Err(Hindrance::NoRoom(Some(now + RETRY_IF_IMPOSSIBLE)));
+                return Err(NotPlanned::NoCapacity(Some(now + RETRY_IF_IMPOSSIBLE)));
             }
-            Some(found) => return Err(self.wait_for(id, found)),
-            None if self.members.get(id).is_some_and(|(entry, _)| entry.path.is_empty()) => {
-                self.members.mark_blocked(id, None);
+            Some(found) => return Err(self.wait_at_gate(id, found)),
+            None if self.requests.get(id).is_some_and(|(entry, _)| entry.path.is_empty()) => {
+                self.requests.mark_blocked(id, None);
             }
             None => {}
         }
-        let (entry, lane) = self.members.get(id).ok_or(Hindrance::Cut)?;
-        let own = Load::of(entry.cost_at(lane.last_stop()));
-        if let Some(at) = self.lacks_room(first, own, step.mirror, now) {
+        let (entry, lane) = self.requests.get(id).ok_or(NotPlanned::NeedsNextProposal)?;
+        let own = Load::of(entry.cost_at(lane.connection_index()));
+        if let Some(at) = self.connection_full_until(first, own, step.mirror, now) {
             let at = Some(at).filter(|at| *at < LedgerTime::END);
-            return Err(if is_widened { Hindrance::Cut } else { Hindrance::NoRoom(at) });
+            return Err(if has_extra_limits {
+                NotPlanned::NeedsNextProposal
+            } else {
+                NotPlanned::NoCapacity(at)
+            });
         }
         let (mut delivery, factor) = (self.plan.delivery, step.mirror.widening_factor(now));
-        for stop in &lane.stops {
-            let account = self.accounts.get_mut(stop.account);
-            let own = (&mut *step.mirror, &self.tab);
-            let (mirror, tab) = account.map_or(own, |it| (&mut it.mirror, &it.tab));
+        for lane_account in &lane.accounts {
+            let account = self.accounts.get_mut(lane_account.account);
+            let own = (&mut *step.mirror, &self.planned);
+            let (mirror, planned) = account.map_or(own, |it| (&mut it.mirror, &it.planned));
             // The ledger checks all calls against the reserves that the least urgent must leave.
-            let rises =
-                tab.demand.as_ref().is_some_and(|it| it.1 < mirror.limiter().class_of(niceness));
-            let planned = || (tab.planned.total() - tab.credit).cost;
-            if rises && !planned().fits_in(mirror.available_for(now, niceness)) {
-                return Err(Hindrance::Cut);
+            let raises_class = planned
+                .demand
+                .as_ref()
+                .is_some_and(|it| it.class < mirror.limiter().class_of(niceness));
+            let uncharged = || (planned.loads.total() - planned.credit).cost;
+            if raises_class && !uncharged().fits_in(mirror.available_for(now, niceness)) {
+                return Err(NotPlanned::NeedsNextProposal);
             }
             let bounds =
                 [delivery, mirror.widened_delivery_bound(step.slowest, factor)].into_iter();
             delivery = bounds.filter(|bound| !bound.is_zero()).min().unwrap_or_default();
         }
-        let index = entry.state.index().ok_or(Hindrance::Cut)?;
+        let index = entry.state.index().ok_or(NotPlanned::NeedsNextProposal)?;
         if step.queue.waiter(index).is_some_and(|it| is_absent(it, delivery, is_present)) {
             step.queue.suspend(index);
-            return Err(Hindrance::Moved);
+            return Err(NotPlanned::Moved);
         }
         self.plan.delivery = delivery;
-        Ok(demands)
+        Ok(terms)
     }
 
     /// Applies the limits of a head and of the planned calls to its mirrors. Also returns whether
     /// these are more than its own. `None` if the plan can't take it.
-    fn demands_with<T>(&mut self, id: EntryId, step: &mut Step<'_, T>) -> Option<(Demands, bool)> {
-        let (entry, lane) = self.members.get(id)?;
+    fn terms_with<T>(
+        &mut self,
+        id: EntryId,
+        step: &mut StepContext<'_, T>,
+    ) -> Option<(TermsPerAccount, bool)> {
+        let (entry, lane) = self.requests.get(id)?;
         if self.plan.calls.len() == MAX_WAITERS_PER_PROPOSAL
-            || self.plan.scopes.len() + lane.last_stop() > MAX_SCOPES_PER_PROPOSAL
+            || self.plan.scopes.len() + lane.connection_index() > MAX_SCOPES_PER_PROPOSAL
         {
             return None;
         }
-        let (mut demands, mut is_widened) = (Demands::default(), false);
-        for ((stop, it), demand) in lane.stops.iter().enumerate().zip(&mut demands) {
-            let (mirror, tab, stated) = match entry.scope(stop) {
+        let (mut terms, mut has_extra_limits) = (TermsPerAccount::default(), false);
+        for ((account_index, it), demand) in lane.accounts.iter().enumerate().zip(&mut terms) {
+            let (mirror, planned, stated) = match entry.scope(account_index) {
                 Some(scope) => {
                     let account = self.accounts.get_mut(it.account)?;
-                    (&mut account.mirror, &account.tab, scope.limits())
+                    (&mut account.mirror, &account.planned, scope.limits())
                 }
                 None => {
                     let waiter = step.queue.waiter(entry.state.index()?)?;
-                    (&mut *step.mirror, &self.tab, &waiter.terms.limits)
+                    (&mut *step.mirror, &self.planned, &waiter.terms.limits)
                 }
             };
             let has_policy = mirror.policy().is_some();
-            let (limits, class) = match &tab.demand {
-                Some((limits, class)) if has_policy || limits.contains_all(stated) => {
+            let (limits, class) = match &planned.demand {
+                Some(ChargeTerms { limits, class })
+                    if has_policy || limits.contains_all(stated) =>
+                {
                     (limits.clone(), *class)
                 }
-                Some((limits, class)) => (limits.union(stated).ok()?, *class),
+                Some(ChargeTerms { limits, class }) => (limits.union(stated).ok()?, *class),
                 None => (stated.clone(), Niceness::URGENT),
             };
-            is_widened |= !has_policy && limits.iter().len() > stated.iter().len();
+            has_extra_limits |= !has_policy && limits.iter().len() > stated.iter().len();
             mirror.prepare(&limits, step.now.ledger);
-            *demand = Some((limits, class.max(mirror.limiter().class_of(lane.niceness))));
+            let class = class.max(mirror.limiter().class_of(lane.niceness));
+            *demand = Some(ChargeTerms { limits, class });
         }
-        Some((demands, is_widened))
+        Some((terms, has_extra_limits))
     }
 
     /// The obstacle whose gate a head must join, and its stop: a closure, or else the last one that
     /// has no room for it or has other heads. So it waits for that one without keeping any room.
-    fn obstacle_of(&self, id: EntryId, now: LedgerTime) -> Option<(usize, Obstacle)> {
-        let ((entry, lane), mut closed, mut last) = (self.members.get(id)?, None, None);
-        for (stop, it) in lane.stops.iter().enumerate() {
+    fn blocking_constraint(&self, id: EntryId, now: LedgerTime) -> Option<ScopeConstraint> {
+        let (entry, lane) = self.requests.get(id)?;
+        let (mut closed, mut last) = (None, None);
+        for (account_index, it) in lane.accounts.iter().enumerate() {
             let Some(account) = self.accounts.get(it.account) else { continue };
-            let is_in_the_way = |obstacle: &Obstacle| {
-                let gate = self.gates.find(&account.gates, obstacle);
+            let is_in_the_way = |constraint: &Constraint| {
+                let gate = self.gates.find(&account.gates, constraint);
                 let has_members = gate.is_some_and(|(_, gate)| gate.members > 0);
-                let own = obstacle.amount(lane.niceness, Load::of(entry.cost_at(stop)));
-                let room = || {
-                    obstacle.check((&account.mirror, &account.tab), now, (0, own), lane.niceness)
+                let own = constraint.amount(lane.niceness, Load::of(entry.cost_at(account_index)));
+                let availability = || {
+                    constraint.check(&account.mirror, &account.planned, now, 0, own, lane.niceness)
                 };
-                gate.is_none_or(|(gate, _)| !entry.path.contains(&(gate, stop)))
-                    && (has_members && *obstacle != Obstacle::Closure
-                        || room() != Availability::Ready)
+                gate.is_none_or(|(gate, _)| {
+                    !entry.path.contains(&JoinedGate { gate, account_index })
+                }) && (has_members && *constraint != Constraint::Closed
+                    || availability() != Availability::Ready)
             };
-            if is_in_the_way(&Obstacle::Closure) {
-                closed = closed.max(Some((&account.name, stop)));
+            if is_in_the_way(&Constraint::Closed) {
+                closed = closed.max(Some((&account.name, account_index)));
             }
-            for obstacle in Obstacle::all_of(account.mirror.limiter()).filter(is_in_the_way) {
-                last = last.max(Some((obstacle.order(), &account.name, stop)));
+            for constraint in Constraint::all_of(account.mirror.limiter()).filter(is_in_the_way) {
+                last = last.max(Some((constraint.order(), &account.name, account_index)));
             }
         }
-        let closed = closed.map(|(_, stop)| (stop, Obstacle::Closure));
-        closed.or(last.map(|((_, obstacle), _, stop)| (stop, obstacle)))
+        let closed = closed.map(|(_, account_index)| ScopeConstraint {
+            account_index,
+            constraint: Constraint::Closed,
+        });
+        closed.or(last.map(|((_, constraint), _, account_index)| ScopeConstraint {
+            account_index,
+            constraint,
+        }))
     }
 
     /// Lets a head join the gate of an obstacle. A pause of any other scope must free what it keeps
     /// there, so it joins their closures too.
-    fn wait_for(&mut self, id: EntryId, found @ (at, _): (usize, Obstacle)) -> Hindrance {
-        let scopes = 0..self.members.get(id).map_or(0, |(_, lane)| lane.last_stop());
-        let closures = scopes.filter(|stop| *stop != at).map(|stop| (stop, Obstacle::Closure));
-        self.join(id, closures.chain([found]));
-        self.members.mark_blocked(id, Some(at));
-        Hindrance::Moved
+    fn wait_at_gate(&mut self, id: EntryId, found: ScopeConstraint) -> NotPlanned {
+        let scopes = 0..self.requests.get(id).map_or(0, |(_, lane)| lane.connection_index());
+        let closed_gates = scopes
+            .filter(|index| *index != found.account_index)
+            .map(|account_index| ScopeConstraint { account_index, constraint: Constraint::Closed });
+        self.join_gates(id, closed_gates.chain([found]));
+        self.requests.mark_blocked(id, Some(found.account_index));
+        NotPlanned::Moved
     }
 
     /// If the turn of a tenant has passed at the connection while its head waited for scopes, gives
     /// it the lead that it has there. Otherwise all such tenants would be next, whatever their
     /// weights. Returns whether its rank has changed.
     fn catch_up(&mut self, id: EntryId) -> bool {
-        let Some((entry, lane, turns)) = self.members.get_mut(id) else { return false };
+        let Some((entry, lane, turns)) = self.requests.get_mut(id) else { return false };
         let is_limit =
-            |gate| self.gates.get(gate).is_some_and(|it| it.obstacle != Obstacle::Closure);
-        let joined = entry.path.iter().filter(|(gate, _)| is_limit(*gate));
-        let lead = joined.map(|(_, stop)| turns.lead(lane.share_at(*stop))).max();
-        let share = lane.share_at(lane.last_stop());
+            |gate| self.gates.get(gate).is_some_and(|it| it.constraint != Constraint::Closed);
+        let joined = entry.path.iter().filter(|joined| is_limit(joined.gate));
+        let lead = joined.map(|joined| turns.lead(lane.share_at(joined.account_index))).max();
+        let share = lane.share_at(lane.connection_index());
         let has_changed = lead.is_some_and(|lead| turns.catch_up(share, lead));
-        has_changed.then(|| self.front.rerank(share)).is_some()
+        if has_changed {
+            self.ready.invalidate_rank(share);
+        }
+        has_changed
     }
 
     /// When the connection may have room for the first head. `None` if it has now.
-    fn lacks_room(
+    fn connection_full_until(
         &self,
         first: Rank,
         own: Load,
         mirror: &Mirror,
         now: LedgerTime,
     ) -> Option<LedgerTime> {
-        let (niceness, holders) = (first.0, self.front.kept_before(self.members.turns(), first));
-        let obstacles = Obstacle::all_of(mirror.limiter()).chain([Obstacle::Closure]);
-        let times = obstacles.filter_map(|obstacle| {
-            let amounts = (obstacle.amount_of_all(&holders), obstacle.amount(niceness, own));
-            match obstacle.check((mirror, &self.tab), now, amounts, niceness) {
+        let niceness = first.niceness;
+        let holders = self.ready.reserved_before(self.requests.turns(), first);
+        let constraints = Constraint::all_of(mirror.limiter()).chain([Constraint::Closed]);
+        let times = constraints.filter_map(|constraint| {
+            let reserved = constraint.amount_of_all(&holders);
+            let needed = constraint.amount(niceness, own);
+            match constraint.check(mirror, &self.planned, now, reserved, needed, niceness) {
                 Availability::Ready => None,
                 Availability::NotBefore(at) => Some(at),
                 // Another limit may apply by then.
@@ -299,65 +339,75 @@ impl Lanes {
     }
 
     /// Makes the first head a call of the plan.
-    fn take(&mut self, id: EntryId, demands: Demands) {
-        let Some((entry, lane, turns)) = self.members.get_mut(id) else { return };
-        for ((stop, it), demand) in lane.stops.iter().enumerate().zip(demands) {
-            let (tab, is_oldest): (&mut Tab, _) = match self.accounts.get_mut(it.account) {
+    fn add_to_plan(&mut self, id: EntryId, terms: TermsPerAccount) {
+        let Some((entry, lane, turns)) = self.requests.get_mut(id) else { return };
+        for ((account_index, it), demand) in lane.accounts.iter().enumerate().zip(terms) {
+            let (planned, is_oldest): (&mut PlannedCost, _) = match self
+                .accounts
+                .get_mut(it.account)
+            {
                 Some(account) => {
-                    if account.tab.demand.is_none() {
-                        account.tab.position = self.plan.scopes.len();
+                    if account.planned.demand.is_none() {
+                        account.planned.proposal_index = self.plan.scopes.len();
                         self.plan.scopes.push(it.account);
                     }
-                    let has_older = |gate: &usize| {
-                        self.gates.get(*gate).is_some_and(|it| it.obstacle != Obstacle::Closure)
-                            && self.gates.has_earlier_keeper(*gate, it.share, entry.place)
+                    let has_older = |gate: &GateId| {
+                        self.gates.get(*gate).is_some_and(|it| it.constraint != Constraint::Closed)
+                            && self.gates.has_earlier_reservation(*gate, it.share, entry.position)
                     };
                     let is_oldest = !account.gates.iter().any(has_older);
-                    account.gates.iter().for_each(|gate| self.gates.rerank(*gate, it.share));
-                    (&mut account.tab, is_oldest)
+                    for gate in &account.gates {
+                        self.gates.invalidate_rank(*gate, it.share);
+                    }
+                    (&mut account.planned, is_oldest)
                 }
-                None => (&mut self.tab, self.front.steps_before((it.share, entry.place, id)) == 0),
+                None => {
+                    let key = ReadyKey { share: it.share, position: entry.position, id };
+                    (&mut self.planned, self.ready.strides_before(key) == 0)
+                }
             };
-            tab.planned.add(lane.niceness, Load::of(entry.cost_at(stop)));
-            tab.demand = demand;
-            turns.serve(it.share, (entry.step_at(stop), entry.place), is_oldest);
+            planned.loads.add(lane.niceness, Load::of(entry.cost_at(account_index)));
+            planned.demand = demand;
+            turns.serve(it.share, entry.stride_at(account_index), entry.position, is_oldest);
         }
         entry.state = entry.state.index().map_or(entry.state, State::Planned);
-        let (niceness, place) = self.plan.last.unwrap_or((lane.niceness, entry.place));
-        self.plan.last = Some((niceness.max(lane.niceness), place.max(entry.place)));
+        self.plan.max_niceness = self.plan.max_niceness.max(Some(lane.niceness));
+        self.plan.max_position = self.plan.max_position.max(Some(entry.position));
         self.plan.calls.push(id);
-        self.step_out(id);
+        self.dequeue(id);
     }
 
     /// Notes a request that is deferred unless the next proposal is for it.
-    pub(in crate::throttle) fn hurry(&mut self, request: RequestId) {
-        self.hasty.push(request);
+    pub(in crate::throttle) fn add_non_waiting(&mut self, request: RequestId) {
+        self.non_waiting.push(request);
     }
 
     /// The requests that do not wait, and that the plan has no room for. If the plan was cut, those
     /// that no scope blocks stay for the next one.
     pub(in crate::throttle) fn unserved<T>(&mut self, queue: &Queue<T>) -> Vec<RequestId> {
-        if self.is_behind {
+        if self.has_pending_moves {
             return Vec::new();
         }
         let may_wait = |request| {
             let waiter = queue.get(request).map(|waiter| waiter.patience);
             !matches!(waiter, Some(Patience::Never | Patience::Defer(_)))
         };
-        self.hasty.retain(|request| !may_wait(*request));
+        self.non_waiting.retain(|request| !may_wait(*request));
         let stays = |request: &RequestId| {
-            let found = queue.find(*request).and_then(|it| self.members.get(self.members.at(it)?));
+            let found = queue
+                .find(*request)
+                .and_then(|it| self.requests.get(self.requests.at_queue_index(it)?));
             found.is_some_and(|(entry, lane)| match entry.state {
                 State::Planned(_) => true,
-                State::Waiting(_) if self.plan.is_cut => {
-                    let head = lane.head.and_then(|head| self.members.get(head));
+                State::Waiting(_) if self.plan.is_truncated => {
+                    let head = lane.head.and_then(|head| self.requests.get(head));
                     head.is_some_and(|(head, _)| head.passed == head.path.len())
                 }
                 State::Waiting(_) | State::Suspended(_) => false,
                 State::Away | State::Expected | State::Overdue => false,
             })
         };
-        self.hasty.iter().copied().filter(|request| !stays(request)).collect()
+        self.non_waiting.iter().copied().filter(|request| !stays(request)).collect()
     }
 
     /// Whether scopes have something to tell the ledger.
@@ -374,11 +424,14 @@ impl Lanes {
         mirror: &mut Mirror,
     ) -> Action {
         let planned = self.plan.scopes.clone().into_iter();
-        let mut scopes: Vec<_> = planned.filter_map(|id| self.include(now, id, true)).collect();
+        let mut scopes: Vec<_> =
+            planned.filter_map(|id| self.include_scope(now, id, true)).collect();
         for _ in 0..MAX_SCOPES_PER_PROPOSAL {
             let Some(id) = self.accounts.pop_reporting() else { break };
-            if self.accounts.get(id).is_some_and(|account| account.has_reports()) {
-                scopes.extend(self.include(now, id, false));
+            if self.accounts.contains(id)
+                && self.accounts.get(id).is_some_and(|account| account.has_reports())
+            {
+                scopes.extend(self.include_scope(now, id, false));
             }
         }
         let budgets = mirror.take_budgets();
@@ -389,25 +442,29 @@ impl Lanes {
             return own;
         }
         let Action::Slots { returns, starts, demand } = own else { return own };
-        let calls = self.plan.calls.iter().filter_map(|id| self.members.get(*id));
+        let calls = self.plan.calls.iter().filter_map(|id| self.requests.get(*id));
         let calls = calls.map(|(entry, lane)| {
-            let scopes = lane.stops.iter().enumerate().filter_map(|(stop, it)| {
-                Some((self.accounts.get(it.account)?.tab.position, entry.cost_at(stop).units))
+            let scopes = lane.accounts.iter().enumerate().filter_map(|(account_index, it)| {
+                Some((
+                    self.accounts.get(it.account)?.planned.proposal_index,
+                    entry.cost_at(account_index).units,
+                ))
             });
-            ScopedCall { cost: entry.cost_at(lane.last_stop()), scopes: scopes.collect() }
+            ScopedCall { cost: entry.cost_at(lane.connection_index()), scopes: scopes.collect() }
         });
         let calls = calls.collect();
         Action::Scoped(Box::new(ScopedSlots { returns, starts, demand, scopes, calls, budgets }))
     }
 
-    fn include(&mut self, now: Now, id: AccountId, has_calls: bool) -> Option<ScopeSlots> {
-        self.accounts.count_user(now.ledger, id, 1);
+    /// Builds the part of a proposal for one scope, and pins the scope in memory until the verdict.
+    fn include_scope(&mut self, now: Now, id: AccountId, has_calls: bool) -> Option<ScopeSlots> {
+        self.accounts.change_ref_count(now.ledger, id, 1);
         let account = self.accounts.get_mut(id)?;
         account.proposed_at = has_calls.then_some(self.proposed.len());
-        let demand = account.tab.demand.clone();
+        let demand = account.planned.demand.clone();
         let (returns, starts) =
             (std::mem::take(&mut account.returns), std::mem::take(&mut account.starts));
-        self.proposed.push(Proposed {
+        self.proposed.push(ProposedScope {
             id,
             demand: demand.clone(),
             returns: returns.clone(),
@@ -416,6 +473,7 @@ impl Lanes {
             places: None,
         });
         let budgets = account.mirror.take_budgets();
+        let demand = demand.map(|ChargeTerms { limits, class }| (limits, class));
         Some(ScopeSlots { name: account.name.clone(), returns, starts, demand, budgets })
     }
 }

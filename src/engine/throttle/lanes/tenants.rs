@@ -3,22 +3,23 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::must_exist;
+use crate::incremental_drop::free_map_step;
 use crate::pages::PagedSlab;
 use crate::scope::{Scoping, Tenant};
-use crate::shedding::shed_map;
 
 pub(super) type TenantId = usize;
 
 #[derive(Debug, Default)]
 pub(super) struct Tenants {
-    all: PagedSlab<Known>,
+    all: PagedSlab<TenantState>,
     by_key: BTreeMap<Arc<str>, TenantId>,
     /// The number of fairness keys with waiters.
-    named: usize,
+    keys_with_waiters: usize,
 }
 
 #[derive(Debug)]
-struct Known {
+struct TenantState {
     key: Arc<str>,
     lanes: usize,
     waiters: usize,
@@ -35,12 +36,12 @@ pub(super) fn weight_of(scoping: Option<&Scoping>) -> u32 {
 
 impl Tenants {
     /// See [`Lanes::shed`](super::Lanes::shed).
-    pub(super) fn shed(&mut self) -> bool {
-        shed_map(&mut self.by_key) && self.all.shed()
+    pub(super) fn free_step(&mut self) -> bool {
+        free_map_step(&mut self.by_key) && self.all.free_step()
     }
 
-    pub(super) const fn named(&self) -> usize {
-        self.named
+    pub(super) const fn keys_with_waiters(&self) -> usize {
+        self.keys_with_waiters
     }
 
     /// The tenant of a request, if it has a lane.
@@ -52,30 +53,32 @@ impl Tenants {
     pub(super) fn find_or_add(&mut self, scoping: Option<&Scoping>) -> TenantId {
         self.find(scoping).unwrap_or_else(|| {
             let key: Arc<str> = key_of(scoping).into();
-            let id = self.all.insert(Known { key: Arc::clone(&key), lanes: 0, waiters: 0 });
+            let id = self.all.insert(TenantState { key: Arc::clone(&key), lanes: 0, waiters: 0 });
             self.by_key.insert(key, id);
             id
         })
     }
 
     pub(super) fn waiters(&self, id: TenantId) -> usize {
-        self.all.get(id).map_or(0, |tenant| tenant.waiters)
+        must_exist(self.all.get(id)).map_or(0, |tenant| tenant.waiters)
     }
 
     /// Counts a waiter that comes or leaves.
     pub(super) fn count_waiter(&mut self, id: TenantId, change: isize) {
-        let Some(Known { key, waiters, .. }) = self.all.get_mut(id) else { return };
-        self.named -= usize::from(*waiters > 0 && !key.is_empty());
+        let Some(TenantState { key, waiters, .. }) = must_exist(self.all.get_mut(id)) else {
+            return;
+        };
+        self.keys_with_waiters -= usize::from(*waiters > 0 && !key.is_empty());
         *waiters = waiters.saturating_add_signed(change);
-        self.named += usize::from(*waiters > 0 && !key.is_empty());
+        self.keys_with_waiters += usize::from(*waiters > 0 && !key.is_empty());
     }
 
     /// Counts a lane that begins or ends. A tenant is forgotten with its last one.
     pub(super) fn count_lane(&mut self, id: TenantId, change: isize) {
-        let Some(Known { lanes, .. }) = self.all.get_mut(id) else { return };
+        let Some(TenantState { lanes, .. }) = must_exist(self.all.get_mut(id)) else { return };
         *lanes = lanes.saturating_add_signed(change);
         if *lanes == 0
-            && let Some(Known { key, .. }) = self.all.remove(id)
+            && let Some(TenantState { key, .. }) = self.all.remove(id)
         {
             self.by_key.remove(&key);
         }

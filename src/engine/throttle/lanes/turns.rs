@@ -13,69 +13,102 @@ use std::ops::{Add, Sub};
 
 use super::super::load::Load;
 use super::accounts::AccountId;
-use super::members::EntryId;
+use super::must_exist;
+use super::requests::EntryId;
 use super::tenants::TenantId;
+use crate::incremental_drop::{free_map_step, free_set_step};
 use crate::pages::PagedSlab;
-use crate::queue::Place;
+use crate::queue::QueuePosition;
 use crate::rate::Niceness;
-use crate::shedding::{shed_map, shed_set};
 
 /// Virtual time, in units over weight, with [`BINARY_PLACES`].
-pub(super) type Turn = u128;
+pub(super) type VirtualTime = u128;
 
-const BINARY_PLACES: u32 = 32;
+const FRACTION_BITS: u32 = 32;
 
 /// The lowest rank is served first.
-pub(super) type Rank = (Niceness, Turn, Place, EntryId);
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Rank {
+    pub niceness: Niceness,
+    pub turn: VirtualTime,
+    pub position: QueuePosition,
+    /// Breaks ties between requests with the same ticket, which share a queue position.
+    pub id: EntryId,
+}
+
+impl Rank {
+    pub(super) const BEST: Self =
+        Self { niceness: Niceness::URGENT, turn: 0, position: QueuePosition::FIRST, id: 0 };
+}
 
 pub(super) type ShareId = usize;
 type LevelId = usize;
 
 /// The virtual time that so many units take.
-pub(super) fn step(units: u64, weight: u32) -> Turn {
-    (Turn::from(units) << BINARY_PLACES) / Turn::from(weight.max(1))
+pub(super) fn stride(units: u64, weight: u32) -> VirtualTime {
+    (VirtualTime::from(units) << FRACTION_BITS) / VirtualTime::from(weight.max(1))
 }
 
 /// The requests that estimates count.
-#[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Tally {
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Backlog {
+    /// The requests that wait in the queue.
     pub present: Load,
+    /// The deferred requests, whose callers hold tickets.
     pub away: Load,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct LevelKey {
+    pub account: AccountId,
+    pub niceness: Niceness,
 }
 
 /// The tenants of one niceness in one account.
 #[derive(Debug)]
 pub(super) struct Level {
-    key: (AccountId, Niceness),
+    key: LevelKey,
     /// The turn that was served last.
-    served: Turn,
+    virtual_now: VirtualTime,
     shares: usize,
-    has_had_rivals: bool,
-    pub tally: Tally,
+    /// Whether the level has ever had two tenants at the same time. Virtual time runs only then.
+    was_contended: bool,
+    pub backlog: Backlog,
     /// The number of waiters that this scope blocks.
     pub blocked: usize,
 }
 
 /// One tenant in one level.
 #[derive(Debug)]
-pub(super) struct Share {
-    key: (LevelId, TenantId),
+pub(super) struct TenantShare {
+    level: LevelId,
+    tenant: TenantId,
     lanes: usize,
     /// The turn of its oldest head. Later heads that pass this one do not move it, so that they
     /// can't starve it.
-    first: Turn,
-    next: Turn,
+    oldest_head_turn: VirtualTime,
+    /// The turn at which the tenant's next grant starts.
+    next_turn: VirtualTime,
     weight: u32,
     /// The place of its first request, or of the last one served. Estimates break ties by this.
-    place: Place,
-    pub tally: Tally,
+    position: QueuePosition,
+    pub backlog: Backlog,
 }
 
+/// The other tenants that compete with a request in one level.
+pub(super) struct Competitors<'a, I> {
+    /// Yields each tenant's share, with the units that the tenant may get before the request.
+    pub shares: I,
+    pub count: usize,
+    pub level: &'a Level,
+}
+
+/// The levels and tenant shares of all accounts of one connection.
 #[derive(Debug, Default)]
 pub(super) struct Turns {
     levels: PagedSlab<Level>,
-    level_ids: BTreeMap<(AccountId, Niceness), LevelId>,
-    shares: PagedSlab<Share>,
+    level_ids: BTreeMap<LevelKey, LevelId>,
+    shares: PagedSlab<TenantShare>,
     share_ids: BTreeMap<(LevelId, TenantId), ShareId>,
     /// The number of waiters that each scope blocks, and the same by number.
     blocked: BTreeMap<AccountId, usize>,
@@ -84,35 +117,47 @@ pub(super) struct Turns {
 
 impl Turns {
     /// See [`Lanes::shed`](super::Lanes::shed).
-    pub(super) fn shed(&mut self) -> bool {
-        shed_map(&mut self.level_ids)
-            && shed_map(&mut self.share_ids)
-            && shed_map(&mut self.blocked)
-            && shed_set(&mut self.most_blocking)
-            && self.levels.shed()
-            && self.shares.shed()
+    pub(super) fn free_step(&mut self) -> bool {
+        free_map_step(&mut self.level_ids)
+            && free_map_step(&mut self.share_ids)
+            && free_map_step(&mut self.blocked)
+            && free_set_step(&mut self.most_blocking)
+            && self.levels.free_step()
+            && self.shares.free_step()
     }
 
     /// The share of a new lane, whose first request has these units, this weight and this place.
     pub(super) fn join(
         &mut self,
-        key: (AccountId, Niceness),
+        key: LevelKey,
         tenant: TenantId,
-        (units, weight, place): (u64, u32, Place),
+        units: u64,
+        weight: u32,
+        position: QueuePosition,
     ) -> ShareId {
-        let (served, shares, has_had_rivals, tally, blocked) = Default::default();
-        let empty = Level { key, served, shares, has_had_rivals, tally, blocked };
+        let backlog = Backlog::default();
+        let empty =
+            Level { key, virtual_now: 0, shares: 0, was_contended: false, backlog, blocked: 0 };
         let level_id = *self.level_ids.entry(key).or_insert_with(|| self.levels.insert(empty));
         let key = (level_id, tenant);
         let id = *self.share_ids.entry(key).or_insert_with(|| {
-            let next = self.levels.get_mut(level_id).map_or(0, |level| {
+            let next_turn = must_exist(self.levels.get_mut(level_id)).map_or(0, |level| {
                 level.shares += 1;
-                level.has_had_rivals |= level.shares > 1;
-                level.turn_of_newcomer(step(units, weight))
+                level.was_contended |= level.shares > 1;
+                level.turn_of_newcomer(stride(units, weight))
             });
-            self.shares.insert(Share { key, lanes: 0, first: next, next, weight, place, tally })
+            self.shares.insert(TenantShare {
+                level: level_id,
+                tenant,
+                lanes: 0,
+                oldest_head_turn: next_turn,
+                next_turn,
+                weight,
+                position,
+                backlog,
+            })
         });
-        if let Some(share) = self.shares.get_mut(id) {
+        if let Some(share) = must_exist(self.shares.get_mut(id)) {
             (share.lanes, share.weight) = (share.lanes + 1, weight);
         }
         id
@@ -120,24 +165,25 @@ impl Turns {
 
     /// Counts a lane that has ended. A share ends with its last one.
     pub(super) fn leave(&mut self, id: ShareId) {
-        let Some((share, level)) = self.parts(id) else { return };
+        let Some((share, level)) = self.share_and_level(id) else { return };
         share.lanes -= 1;
         if share.lanes > 0 {
             return;
         }
         level.shares -= 1;
-        let (key @ (level_id, _), level_key, is_last) = (share.key, level.key, level.shares == 0);
+        let (level_id, tenant) = (share.level, share.tenant);
+        let (level_key, is_last) = (level.key, level.shares == 0);
         self.shares.remove(id);
-        self.share_ids.remove(&key);
+        self.share_ids.remove(&(level_id, tenant));
         if is_last {
             self.levels.remove(level_id);
             self.level_ids.remove(&level_key);
         }
     }
 
-    fn parts(&mut self, id: ShareId) -> Option<(&mut Share, &mut Level)> {
-        let share = self.shares.get_mut(id)?;
-        let level = self.levels.get_mut(share.key.0)?;
+    fn share_and_level(&mut self, id: ShareId) -> Option<(&mut TenantShare, &mut Level)> {
+        let share = must_exist(self.shares.get_mut(id))?;
+        let level = must_exist(self.levels.get_mut(share.level))?;
         Some((share, level))
     }
 
@@ -145,66 +191,88 @@ impl Turns {
     pub(super) fn rank(
         &self,
         id: ShareId,
-        ahead: Turn,
-        place: Place,
+        ahead: VirtualTime,
+        position: QueuePosition,
         head: EntryId,
     ) -> Option<Rank> {
-        let share = self.shares.get(id)?;
-        let turn = if ahead == 0 { share.first } else { share.next + ahead };
-        Some((self.levels.get(share.key.0)?.key.1, turn, place, head))
+        let share = must_exist(self.shares.get(id))?;
+        let turn = if ahead == 0 { share.oldest_head_turn } else { share.next_turn + ahead };
+        let niceness = must_exist(self.levels.get(share.level))?.key.niceness;
+        Some(Rank { niceness, turn, position, id: head })
     }
 
     /// Counts a grant. A tenant whose turn has passed has no credit left afterwards.
-    pub(super) fn serve(&mut self, id: ShareId, (step, place): (Turn, Place), is_oldest: bool) {
-        if let Some((share, level)) = self.parts(id).filter(|(_, level)| level.has_had_rivals) {
-            level.served = level.served.max(share.next);
-            (share.next, share.place) = (level.served + step, place);
-            share.first = if is_oldest { share.next } else { share.first };
+    pub(super) fn serve(
+        &mut self,
+        id: ShareId,
+        stride: VirtualTime,
+        position: QueuePosition,
+        is_oldest: bool,
+    ) {
+        if let Some((share, level)) =
+            self.share_and_level(id).filter(|(_, level)| level.was_contended)
+        {
+            level.virtual_now = level.virtual_now.max(share.next_turn);
+            (share.next_turn, share.position) = (level.virtual_now + stride, position);
+            share.oldest_head_turn =
+                if is_oldest { share.next_turn } else { share.oldest_head_turn };
         }
     }
 
     /// Takes back a grant that was not made.
-    pub(super) fn unserve(&mut self, id: ShareId, step: Turn) {
-        if let Some((share, level)) = self.parts(id) {
-            share.next = share.next.saturating_sub(step);
-            level.served = level.served.min(share.next);
-            share.first = share.first.min(share.next);
+    pub(super) fn undo_serve(&mut self, id: ShareId, stride: VirtualTime) {
+        if let Some((share, level)) = self.share_and_level(id) {
+            share.next_turn = share.next_turn.saturating_sub(stride);
+            level.virtual_now = level.virtual_now.min(share.next_turn);
+            share.oldest_head_turn = share.oldest_head_turn.min(share.next_turn);
         }
     }
 
     /// By how much the next turn of a share is after the one that was served last.
-    pub(super) fn lead(&self, id: ShareId) -> Turn {
-        let share = self.shares.get(id);
-        let lead = |it: &Share| Some(it.next.saturating_sub(self.levels.get(it.key.0)?.served));
+    pub(super) fn lead(&self, id: ShareId) -> VirtualTime {
+        let share = must_exist(self.shares.get(id));
+        let lead = |it: &TenantShare| {
+            Some(it.next_turn.saturating_sub(must_exist(self.levels.get(it.level))?.virtual_now))
+        };
         share.and_then(lead).unwrap_or_default()
     }
 
     /// Gives this lead to a share whose turn has passed. Returns whether it has done so.
-    pub(super) fn catch_up(&mut self, id: ShareId, lead: Turn) -> bool {
-        let is_behind = |(share, level): &(&mut Share, &mut Level)| share.next < level.served;
-        let behind = self.parts(id).filter(is_behind).filter(|_| lead > 0);
-        behind.map(|(it, level)| [it.first, it.next] = [level.served + lead; 2]).is_some()
+    pub(super) fn catch_up(&mut self, id: ShareId, lead: VirtualTime) -> bool {
+        let Some((share, level)) = self.share_and_level(id) else { return false };
+        let catches_up = share.next_turn < level.virtual_now && lead > 0;
+        if catches_up {
+            share.next_turn = level.virtual_now + lead;
+            share.oldest_head_turn = share.next_turn;
+        }
+        catches_up
     }
 
     /// Adds requests to a share or removes them. `is_blocked` is whether its scope blocks them.
     #[inline]
-    pub(super) fn count(&mut self, id: ShareId, tally: Tally, is_added: bool, is_blocked: bool) {
-        let Some((share, level)) = self.parts(id) else { return };
-        for sum in [&mut share.tally, &mut level.tally] {
-            *sum = if is_added { *sum + tally } else { *sum - tally };
+    pub(super) fn update_backlog(
+        &mut self,
+        id: ShareId,
+        backlog: Backlog,
+        is_added: bool,
+        is_blocked: bool,
+    ) {
+        let Some((share, level)) = self.share_and_level(id) else { return };
+        for sum in [&mut share.backlog, &mut level.backlog] {
+            *sum = if is_added { *sum + backlog } else { *sum - backlog };
         }
-        if !is_blocked || tally.present.count == 0 {
+        if !is_blocked || backlog.present.count == 0 {
             return;
         }
         let change =
-            |sum| if is_added { sum + tally.present.count } else { sum - tally.present.count };
-        let account = level.key.0;
+            |sum| if is_added { sum + backlog.present.count } else { sum - backlog.present.count };
+        let account = level.key.account;
         level.blocked = change(level.blocked);
-        let former = self.blocked.remove(&account).unwrap_or_default();
-        self.most_blocking.remove(&(Reverse(former), account));
-        if change(former) > 0 {
-            self.blocked.insert(account, change(former));
-            self.most_blocking.insert((Reverse(change(former)), account));
+        let previous = self.blocked.remove(&account).unwrap_or_default();
+        self.most_blocking.remove(&(Reverse(previous), account));
+        if change(previous) > 0 {
+            self.blocked.insert(account, change(previous));
+            self.most_blocking.insert((Reverse(change(previous)), account));
         }
     }
 
@@ -215,60 +283,66 @@ impl Turns {
 
     /// The levels of an account, highest priority first.
     pub(super) fn levels(&self, account: AccountId) -> impl Iterator<Item = (Niceness, &Level)> {
-        let ids = self.level_ids.range((account, Niceness::URGENT)..);
-        let ids = ids.take_while(move |(key, _)| key.0 == account);
-        ids.filter_map(|(key, id)| Some((key.1, self.levels.get(*id)?)))
+        let ids = self.level_ids.range(LevelKey { account, niceness: Niceness::URGENT }..);
+        let ids = ids.take_while(move |(key, _)| key.account == account);
+        ids.filter_map(|(key, id)| Some((key.niceness, must_exist(self.levels.get(*id))?)))
     }
 
     /// The share of a tenant in a level.
-    pub(super) fn find(
-        &self,
-        level: (AccountId, Niceness),
-        of: TenantId,
-    ) -> Option<(ShareId, &Share)> {
+    pub(super) fn find(&self, level: LevelKey, of: TenantId) -> Option<(ShareId, &TenantShare)> {
         let id = *self.share_ids.get(&(*self.level_ids.get(&level)?, of))?;
-        Some((id, self.shares.get(id)?))
+        Some((id, must_exist(self.shares.get(id))?))
     }
 
     /// The other shares of a level, each with the units that it may get before a request. That is
     /// `own` steps behind the next turn of its tenant, or is a newcomer with the step `fee`. Also
     /// returns the number of these shares, and the level.
-    pub(super) fn rivals(
+    pub(super) fn competitors(
         &self,
-        key: (AccountId, Niceness),
+        key: LevelKey,
         tenant: Option<TenantId>,
-        (own, fee): (Turn, Turn),
-    ) -> Option<(impl Iterator<Item = (&Share, u64)>, usize, &Level)> {
+        strides_before: VirtualTime,
+        own_stride: VirtualTime,
+    ) -> Option<Competitors<'_, impl Iterator<Item = (&TenantShare, u64)>>> {
         let id = *self.level_ids.get(&key)?;
-        let (level, share) = (self.levels.get(id)?, tenant.and_then(|it| self.find(key, it)));
-        let next = share
-            .map_or((level.served + fee).saturating_sub(1), |(_, it)| it.next.max(level.served));
-        let units = move |rival: &Share| {
-            let wins_ties = Turn::from(share.is_none_or(|(_, it)| rival.place < it.place));
-            let time = (next + own + wins_ties).saturating_sub(rival.next.max(level.served));
-            let units = time.saturating_mul(rival.weight.into()).div_ceil(1 << BINARY_PLACES);
+        let level = must_exist(self.levels.get(id))?;
+        let share = tenant.and_then(|it| self.find(key, it));
+        let next_turn = share
+            .map_or((level.virtual_now + own_stride).saturating_sub(1), |(_, it)| {
+                it.next_turn.max(level.virtual_now)
+            });
+        let units = move |competitor: &TenantShare| {
+            let wins_ties =
+                VirtualTime::from(share.is_none_or(|(_, it)| competitor.position < it.position));
+            let time = (next_turn + strides_before + wins_ties)
+                .saturating_sub(competitor.next_turn.max(level.virtual_now));
+            let units = time.saturating_mul(competitor.weight.into()).div_ceil(1 << FRACTION_BITS);
             u64::try_from(units).unwrap_or(u64::MAX)
         };
         let all = self.share_ids.range((id, 0)..=(id, TenantId::MAX));
-        let others = all.filter(move |(key, _)| Some(key.1) != tenant);
-        let others = others.filter_map(|(_, id)| self.shares.get(*id));
-        Some((
-            others.map(move |it| (it, units(it))),
-            level.shares - usize::from(share.is_some()),
+        let others = all.filter(move |((_, other), _)| Some(*other) != tenant);
+        let others = others.filter_map(|(_, id)| must_exist(self.shares.get(*id)));
+        Some(Competitors {
+            shares: others.map(move |it| (it, units(it))),
+            count: level.shares - usize::from(share.is_some()),
             level,
-        ))
+        })
     }
 }
 
 impl Level {
     /// A newcomer wins ties. Otherwise it would wait for the rest of this round, and for all of the
     /// next.
-    const fn turn_of_newcomer(&self, step: Turn) -> Turn {
-        if self.has_had_rivals { (self.served + step).saturating_sub(1) } else { self.served }
+    const fn turn_of_newcomer(&self, stride: VirtualTime) -> VirtualTime {
+        if self.was_contended {
+            (self.virtual_now + stride).saturating_sub(1)
+        } else {
+            self.virtual_now
+        }
     }
 }
 
-impl Add for Tally {
+impl Add for Backlog {
     type Output = Self;
 
     #[inline]
@@ -277,7 +351,7 @@ impl Add for Tally {
     }
 }
 
-impl Sub for Tally {
+impl Sub for Backlog {
     type Output = Self;
 
     #[inline]

@@ -6,14 +6,14 @@ use crate::queue::MAX_PER_STEP;
 
 /// Removes some entries with `pop`, which returns whether there was one. Returns whether none is
 /// left.
-fn shed(mut pop: impl FnMut() -> bool) -> bool {
+fn free_step(mut pop: impl FnMut() -> bool) -> bool {
     (0..MAX_PER_STEP).any(|_| !pop())
 }
 
-pub(super) fn shed_map<K: Ord, V>(map: &mut BTreeMap<K, V>) -> bool {
-    shed(|| map.pop_first().is_some())
+pub(super) fn free_map_step<K: Ord, V>(map: &mut BTreeMap<K, V>) -> bool {
+    free_step(|| map.pop_first().is_some())
 }
 
-pub(super) fn shed_set<K: Ord>(set: &mut BTreeSet<K>) -> bool {
-    shed(|| set.pop_first().is_some())
+pub(super) fn free_set_step<K: Ord>(set: &mut BTreeSet<K>) -> bool {
+    free_step(|| set.pop_first().is_some())
 }

@@ -2,28 +2,28 @@
 
 use std::collections::VecDeque;
 
-use super::{Place, SlabIndex};
+use super::{QueuePosition, SlabIndex};
 use crate::cost::Cost;
 
-/// A lane is compacted when it has this many more tombstones than waiters.
+/// A list is compacted when it has this many more tombstones than waiters.
 const MAX_EXTRA_TOMBSTONES: usize = 16;
 
 /// An entry without a waiter is a tombstone: its waiter was removed from the middle.
 #[derive(Debug, Clone, Copy)]
-struct LaneEntry {
-    place: Place,
+struct ListEntry {
+    position: QueuePosition,
     waiter: Option<SlabIndex>,
 }
 
-/// Entries sorted by place. The first entry is never a tombstone.
+/// Entries sorted by position. The first entry is never a tombstone.
 #[derive(Debug)]
-pub(crate) struct Lane {
-    entries: VecDeque<LaneEntry>,
+pub(crate) struct WaiterList {
+    entries: VecDeque<ListEntry>,
     len: usize,
     load: Cost,
 }
 
-impl Lane {
+impl WaiterList {
     /// The number of waiters.
     pub(crate) const fn len(&self) -> usize {
         self.len
@@ -44,10 +44,13 @@ impl Lane {
         self.entries.iter().filter_map(|entry| entry.waiter)
     }
 
-    /// All waiters before this place, in order. `None` if that is all of them.
-    pub(crate) fn before(&self, place: Place) -> Option<impl Iterator<Item = SlabIndex> + '_> {
-        self.entries.back().filter(|last| last.place >= place)?;
-        let before = self.entries.iter().take_while(move |entry| entry.place < place);
+    /// All waiters before this position, in order. `None` if that is all of them.
+    pub(crate) fn before(
+        &self,
+        position: QueuePosition,
+    ) -> Option<impl Iterator<Item = SlabIndex> + '_> {
+        self.entries.back().filter(|last| last.position >= position)?;
+        let before = self.entries.iter().take_while(move |entry| entry.position < position);
         Some(before.filter_map(|entry| entry.waiter))
     }
 
@@ -57,9 +60,9 @@ impl Lane {
         while !range.is_empty() {
             let middle = range.start.midpoint(range.end);
             let mut rest = self.entries.range(middle..range.end).zip(middle..);
-            match rest.find_map(|(entry, position)| Some((entry.waiter?, position))) {
-                Some((waiter, position)) if is_early(waiter) => {
-                    (found, range.start) = (Some(waiter), position + 1);
+            match rest.find_map(|(entry, offset)| Some((entry.waiter?, offset))) {
+                Some((waiter, offset)) if is_early(waiter) => {
+                    (found, range.start) = (Some(waiter), offset + 1);
                 }
                 Some(_) | None => range.end = middle,
             }
@@ -67,36 +70,36 @@ impl Lane {
         found
     }
 
-    /// Inserts a waiter at its place, behind others that have the same.
-    pub(crate) fn insert(&mut self, place: Place, waiter: SlabIndex, cost: Cost) {
+    /// Inserts a waiter at its position, behind others that have the same.
+    pub(crate) fn insert(&mut self, position: QueuePosition, waiter: SlabIndex, cost: Cost) {
         self.len += 1;
         self.load = self.load + cost;
-        let entry = LaneEntry { place, waiter: Some(waiter) };
-        if self.entries.back().is_none_or(|last| last.place < place) {
+        let entry = ListEntry { position, waiter: Some(waiter) };
+        if self.entries.back().is_none_or(|last| last.position < position) {
             self.entries.push_back(entry);
             return;
         }
         // The waiter returns to its old position, for example because its grant arrived too late.
-        let position = self.entries.partition_point(|other| other.place <= place);
-        let last_before = position.checked_sub(1).and_then(|before| self.entries.get_mut(before));
-        match last_before.filter(|other| other.place == place && other.waiter.is_none()) {
+        let offset = self.entries.partition_point(|other| other.position <= position);
+        let last_before = offset.checked_sub(1).and_then(|before| self.entries.get_mut(before));
+        match last_before.filter(|other| other.position == position && other.waiter.is_none()) {
             // The tombstone that the waiter left behind.
             Some(tombstone) => *tombstone = entry,
-            None => self.entries.insert(position, entry),
+            None => self.entries.insert(offset, entry),
         }
     }
 
-    /// The first waiter that has this place.
-    pub(crate) fn first_at(&self, place: Place) -> Option<SlabIndex> {
-        let first = self.entries.partition_point(|entry| entry.place < place);
-        let mut same = self.entries.range(first..).take_while(|entry| entry.place == place);
+    /// The first waiter that has this position.
+    pub(crate) fn first_at(&self, position: QueuePosition) -> Option<SlabIndex> {
+        let first = self.entries.partition_point(|entry| entry.position < position);
+        let mut same = self.entries.range(first..).take_while(|entry| entry.position == position);
         same.find_map(|entry| entry.waiter)
     }
 
-    /// Whether a waiter that has this place is in this lane.
-    pub(crate) fn contains(&self, place: Place, index: SlabIndex) -> bool {
-        let first = self.entries.partition_point(|entry| entry.place < place);
-        let mut same = self.entries.range(first..).take_while(|entry| entry.place == place);
+    /// Whether a waiter that has this position is in this list.
+    pub(crate) fn contains(&self, position: QueuePosition, index: SlabIndex) -> bool {
+        let first = self.entries.partition_point(|entry| entry.position < position);
+        let mut same = self.entries.range(first..).take_while(|entry| entry.position == position);
         same.any(|entry| entry.waiter == Some(index))
     }
 
@@ -107,10 +110,11 @@ impl Lane {
         }
     }
 
-    /// Removes a waiter that has this place and cost. Returns whether it was in this lane.
-    pub(crate) fn remove(&mut self, place: Place, index: SlabIndex, cost: Cost) -> bool {
-        let first = self.entries.partition_point(|entry| entry.place < place);
-        let mut same = self.entries.range_mut(first..).take_while(|entry| entry.place == place);
+    /// Removes a waiter that has this position and cost. Returns whether it was in this list.
+    pub(crate) fn remove(&mut self, position: QueuePosition, index: SlabIndex, cost: Cost) -> bool {
+        let first = self.entries.partition_point(|entry| entry.position < position);
+        let mut same =
+            self.entries.range_mut(first..).take_while(|entry| entry.position == position);
         let waiter = same.find_map(|entry| entry.waiter.take_if(|other| *other == index));
         if waiter.is_some() {
             self.after_removal(cost);
@@ -137,7 +141,7 @@ impl Lane {
     }
 }
 
-impl Default for Lane {
+impl Default for WaiterList {
     fn default() -> Self {
         Self { entries: VecDeque::new(), len: 0, load: Cost::ZERO }
     }

@@ -11,10 +11,11 @@ use crate::limiter::{Availability, Limiter};
 use crate::rate::{Limits, Niceness, RateLimit};
 use crate::time::LedgerTime;
 
+/// One condition that a request must meet in an account. In a scope, each can have a gate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Obstacle {
+pub(super) enum Constraint {
     /// A pause, or the ledger's answer that there is no room.
-    Closure,
+    Closed,
     Limit(RateLimit),
     /// The pace of this limit.
     Pace(RateLimit),
@@ -24,17 +25,25 @@ pub(super) enum Obstacle {
 
 /// What the calls of a proposal take of one account. Its mirror does not count them yet.
 #[derive(Debug, Default)]
-pub(super) struct Tab {
-    pub planned: Loads,
+pub(super) struct PlannedCost {
+    pub loads: Loads,
     /// The limits and the class under which the calls are charged. `None` without calls.
-    pub demand: Option<(Limits, Niceness)>,
+    pub demand: Option<ChargeTerms>,
     /// The position of a scope in the proposal.
-    pub position: usize,
+    pub proposal_index: usize,
     /// What the mirror counts already, while the calls of a verdict are chosen again.
     pub credit: Load,
 }
 
-impl Obstacle {
+/// The terms under which the ledger charges all calls of one proposal to one account.
+#[derive(Debug, Clone)]
+pub(super) struct ChargeTerms {
+    pub limits: Limits,
+    /// The priority class of the least urgent call, which decides how much headroom must stay free.
+    pub class: Niceness,
+}
+
+impl Constraint {
     /// The obstacles of an account, apart from its closure.
     pub(super) fn all_of(limiter: &Limiter) -> impl Iterator<Item = Self> {
         let (mut limits, mut pace, mut budget) = (limiter.limits(), None, None);
@@ -51,7 +60,7 @@ impl Obstacle {
     /// Sorts obstacles by the time that their room takes to return, longest first.
     pub(super) fn order(self) -> (Reverse<Duration>, Self) {
         let time = match self {
-            Self::Closure => Duration::MAX,
+            Self::Closed => Duration::MAX,
             Self::Limit(limit) | Self::Budget(limit) => limit.window(),
             Self::Pace(limit) => limit.window() / limit.request_count().get(),
         };
@@ -65,7 +74,7 @@ impl Obstacle {
             Self::Limit(limit) if limit.is_concurrent() => load.count as u64,
             Self::Limit(limit) | Self::Budget(limit) => limit.amount_of(load.cost),
             Self::Pace(limit) if limit.headroom().binds(niceness) => limit.amount_of(load.cost),
-            Self::Pace(_) | Self::Closure => 0,
+            Self::Pace(_) | Self::Closed => 0,
         }
     }
 
@@ -78,22 +87,24 @@ impl Obstacle {
     /// amount `kept`. If not, returns when it may.
     pub(super) fn check(
         &self,
-        (mirror, tab): (&Mirror, &Tab),
+        mirror: &Mirror,
+        planned_cost: &PlannedCost,
         now: LedgerTime,
-        (kept, own): (u64, u64),
+        reserved: u64,
+        own: u64,
         niceness: Niceness,
     ) -> Availability<LedgerTime> {
-        let (limiter, planned) = (mirror.limiter(), self.amount_of_all(&tab.planned));
+        let (limiter, planned) = (mirror.limiter(), self.amount_of_all(&planned_cost.loads));
         let at = match self {
             // The ledger has charged the slots before it has closed the account.
-            Self::Closure if tab.credit.cost != Cost::ZERO => now,
-            Self::Closure => {
+            Self::Closed if planned_cost.credit.cost != Cost::ZERO => now,
+            Self::Closed => {
                 limiter.paused_until(now).unwrap_or(now).max(mirror.not_before_for(niceness))
             }
-            Self::Limit(_) if kept + own == 0 => now,
+            Self::Limit(_) if reserved + own == 0 => now,
             Self::Limit(limit) => {
-                let credit = self.amount(niceness, tab.credit);
-                return match (planned + kept + own).saturating_sub(credit) {
+                let credit = self.amount(niceness, planned_cost.credit);
+                return match (planned + reserved + own).saturating_sub(credit) {
                     0 => Availability::Ready,
                     needed if limit.is_following() => {
                         let amounts = (needed.saturating_sub(own), needed.min(own));
@@ -103,18 +114,18 @@ impl Obstacle {
                 };
             }
             Self::Budget(limit) if limiter.limits().any(|of| of == *limit) => {
-                let credit = self.amount(niceness, tab.credit);
+                let credit = self.amount(niceness, planned_cost.credit);
                 // A gate checks only its last keeper. One without a cost answers for the others.
-                let last = if own == 0 { kept.min(1) } else { own };
-                let (kept, own) = (kept + own - last, last);
-                let claim = Claim { planned, kept, own, credit, niceness };
+                let last = if own == 0 { reserved.min(1) } else { own };
+                let (reserved, own) = (reserved + own - last, last);
+                let claim = Claim { planned, kept: reserved, own, credit, niceness };
                 return mirror.budget_view(*limit).check(now, claim);
             }
             Self::Pace(it)
                 if it.headroom().binds(niceness) && limiter.limits().any(|of| of == *it) =>
             {
-                let urgent = it.amount_of(tab.planned.total().cost) - planned;
-                mirror.pace().turn_in((limiter, it), now, (planned + kept, urgent))
+                let urgent = it.amount_of(planned_cost.loads.total().cost) - planned;
+                mirror.pace().turn_in((limiter, it), now, (planned + reserved, urgent))
             }
             Self::Pace(_) | Self::Budget(_) => now,
         };

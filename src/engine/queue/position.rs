@@ -1,29 +1,29 @@
-//! The place of a request among those of its niceness.
+//! The position of a request among those of its niceness.
 
 use crate::grant::ArrivalNumber;
 use crate::time::{LedgerTime, Timestamp};
 
-/// The first place behind those of jobs that have begun. Ledger time needs 146 years to reach it.
+/// The first position behind those of jobs that have begun. Ledger time needs 146 years to reach it.
 const FIRST_NOT_BEGUN: u64 = 1 << 62;
 
-/// The first place behind those of former owners' tickets, whose times need 73 years to reach it.
+/// The first position behind those of previous owners' tickets, whose times need 73 years to reach it.
 const FIRST_BY_AGE: u64 = 3 << 61;
 
-/// The first place that is an owner's own arrival number.
+/// The first position that is an owner's own arrival number.
 const FIRST_NUMBERED: u64 = 1 << 63;
 
-/// Lower places are served first. Requests with the same ticket share a place.
+/// Lower positions are served first. Requests with the same ticket share a position.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place(u64);
+pub struct QueuePosition(u64);
 
-impl Place {
+impl QueuePosition {
     /// Before all others.
     pub const FIRST: Self = Self(0);
 
     /// Behind all others.
     pub const LAST: Self = Self(u64::MAX);
 
-    /// How many of `count` evenly spread places from `first` to `last` are before this one.
+    /// How many of `count` evenly spread positions from `first` to `last` are before this one.
     #[must_use]
     pub fn rank_among(self, first: Self, last: Self, count: usize) -> usize {
         let (part, whole) = (self.0.saturating_sub(first.0), last.0.saturating_sub(first.0).max(1));
@@ -31,7 +31,7 @@ impl Place {
         usize::try_from(rank).unwrap_or(count)
     }
 
-    /// The place of a later call of a job that began at `since`.
+    /// The position of a later call of a job that began at `since`.
     ///
     /// It is before those of all jobs that have not begun, even if they have arrived earlier and
     /// were away at their turn. They would otherwise hold up a job that has a worker and a timeout.
@@ -40,15 +40,15 @@ impl Place {
         Self(since.as_nanos().min(FIRST_NOT_BEGUN - 1))
     }
 
-    /// The place of a returning request that is older than all numbered requests.
+    /// The position of a returning request that is older than all numbered requests.
     #[must_use]
     pub fn by_age(arrived_at: Timestamp) -> Self {
         Self(FIRST_BY_AGE.saturating_add(arrived_at.as_nanos()).min(FIRST_NUMBERED - 1))
     }
 
-    /// The place of a request with this number, which first arrived at `since`.
+    /// The position of a request with this number, which first arrived at `since`.
     ///
-    /// Holders of the tickets of former owners have no number. They arrived before this owner had
+    /// Holders of the tickets of previous owners have no number. They arrived before this owner had
     /// the connection, so they come first, in the order of their arrival.
     #[must_use]
     pub fn of(arrival: ArrivalNumber, since: LedgerTime) -> Self {

@@ -1,0 +1,131 @@
+//! The heads that no gate holds back. They wait for the connection itself.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::super::load::{Load, Loads};
+use super::requests::EntryId;
+use super::turns::{Rank, ShareId, Turns, VirtualTime};
+use crate::cost::Cost;
+use crate::incremental_drop::free_set_step;
+use crate::pages::PagedTable;
+use crate::queue::QueuePosition;
+
+/// Identifies a contender, and sorts the contenders of each share in order of arrival.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct ReadyKey {
+    pub share: ShareId,
+    pub position: QueuePosition,
+    pub id: EntryId,
+}
+
+/// What an expected ticket holder will use of the connection on returning.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct HolderClaim {
+    pub stride: VirtualTime,
+    pub cost: Cost,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct ReadyQueue {
+    heads: BTreeSet<ReadyKey>,
+    /// The holders of tickets that are expected, with their steps and costs. Their number has a
+    /// bound, so they may be visited one by one.
+    holders: BTreeMap<ReadyKey, HolderClaim>,
+    /// The rank of the oldest head of each share, and the same in order.
+    ranks: PagedTable<Rank>,
+    order: BTreeSet<Rank>,
+    /// The shares whose ranks have changed.
+    stale: Vec<ShareId>,
+}
+
+impl ReadyKey {
+    /// The lower bound of the keys of a share.
+    const fn first_of(share: ShareId) -> Self {
+        Self { share, position: QueuePosition::FIRST, id: 0 }
+    }
+}
+
+impl ReadyQueue {
+    /// See [`Lanes::shed`](super::Lanes::shed).
+    pub(super) fn free_step(&mut self) -> bool {
+        free_set_step(&mut self.heads) && free_set_step(&mut self.order) && self.ranks.free_step()
+    }
+
+    /// Adds a head, or a holder with its step and cost.
+    pub(super) fn insert(&mut self, key: ReadyKey, holder: Option<HolderClaim>) {
+        match holder {
+            Some(claim) => _ = self.holders.insert(key, claim),
+            None => _ = self.heads.insert(key),
+        }
+        self.invalidate_rank(key.share);
+    }
+
+    pub(super) fn remove(&mut self, key: ReadyKey) {
+        if !self.heads.remove(&key) {
+            let claim = self.holders.remove(&key);
+            debug_assert!(claim.is_some(), "the contender is not in the ready queue");
+        }
+        self.invalidate_rank(key.share);
+    }
+
+    /// Notes that the turn of a share has changed.
+    pub(super) fn invalidate_rank(&mut self, share: ShareId) {
+        if self.stale.last() != Some(&share) {
+            self.stale.push(share);
+        }
+    }
+
+    /// Sorts the shares that have changed. The methods below need this.
+    pub(super) fn refresh_ranks(&mut self, turns: &Turns) {
+        while let Some(share) = self.stale.pop() {
+            if let Some(previous) = self.ranks.remove(share) {
+                self.order.remove(&previous);
+            }
+            if let Some(rank) = self.rank_of_oldest_head(turns, share) {
+                self.ranks.insert(share, rank);
+                self.order.insert(rank);
+            }
+        }
+    }
+
+    fn rank_of_oldest_head(&self, turns: &Turns, share: ShareId) -> Option<Rank> {
+        let oldest = *self
+            .heads
+            .range(ReadyKey::first_of(share)..)
+            .next()
+            .filter(|key| key.share == share)?;
+        turns.rank(share, self.strides_before(oldest), oldest.position, oldest.id)
+    }
+
+    /// The rank of the head that is served next.
+    pub(super) fn first(&self) -> Option<Rank> {
+        self.order.first().copied()
+    }
+
+    /// The steps of the holders of the same share that have arrived earlier.
+    pub(super) fn strides_before(&self, key: ReadyKey) -> VirtualTime {
+        if self.holders.is_empty() {
+            return 0;
+        }
+        self.holders.range(ReadyKey::first_of(key.share)..key).map(|(_, claim)| claim.stride).sum()
+    }
+
+    /// The holders that rank before the first head.
+    pub(super) fn reserved_before(&self, turns: &Turns, first: Rank) -> Loads {
+        let mut reserved = Loads::default();
+        let (mut previous_share, mut sum) = (ShareId::MAX, 0);
+        for (&ReadyKey { share, position, id }, &HolderClaim { stride, cost }) in &self.holders {
+            let strides = if previous_share == share { sum } else { 0 };
+            (previous_share, sum) = (share, strides + stride);
+            // One behind a head of its own tenant ranks after that head, and so after the first.
+            let leads =
+                self.ranks.get(share).is_none_or(|head| (position, id) < (head.position, head.id));
+            if let Some(rank) =
+                turns.rank(share, strides, position, id).filter(|it| leads && *it < first)
+            {
+                reserved.add(rank.niceness, Load::of(cost));
+            }
+        }
+        reserved
+    }
+}

@@ -1,0 +1,385 @@
+//! The requests in their lanes, whether they wait or are away.
+//!
+//! Promises: a lane, its tenant and their turns last as long as any of their requests. The tallies
+//! of an account count the lanes that need it, unless another scope blocks them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use super::super::load::Load;
+use super::accounts::{AccountId, Accounts, CONNECTION, UNLOADED_SCOPE};
+use super::gates::GateId;
+use super::must_exist;
+use super::tenants::{TenantId, Tenants, weight_of};
+use super::turns::{Backlog, LevelKey, ShareId, Turns, VirtualTime, stride};
+use crate::cost::Cost;
+use crate::incremental_drop::{free_map_step, free_set_step};
+use crate::pages::{PagedSlab, PagedTable};
+use crate::queue::{QueuePosition, SlabIndex, WaiterList};
+use crate::rate::Niceness;
+use crate::scope::{MAX_SCOPES, Scope, Scoping};
+use crate::terms::Terms;
+use crate::time::LedgerTime;
+
+pub(super) type EntryId = SlabIndex;
+pub(super) type LaneId = usize;
+
+/// The scopes of a request by their ids, filled up with [`CONNECTION`].
+pub(super) type ScopeSet = [AccountId; MAX_SCOPES];
+
+pub(super) const NO_SCOPES: ScopeSet = [CONNECTION; MAX_SCOPES];
+
+/// The first three are at an index of the queue. The others are holders of tickets.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum State {
+    Waiting(SlabIndex),
+    /// A slot is demanded for it.
+    Planned(SlabIndex),
+    Suspended(SlabIndex),
+    Away,
+    /// It keeps its room, because it is due.
+    Expected,
+    /// It keeps only the turn of its tenant.
+    Overdue,
+}
+
+/// One request.
+#[derive(Debug)]
+pub(super) struct Entry {
+    pub lane: LaneId,
+    pub position: QueuePosition,
+    pub state: State,
+    /// The gates that it has joined in their order, each with the stop that it belongs to.
+    pub path: Vec<JoinedGate>,
+    /// The number of gates that keep room for it. It waits at the next one, or at the front.
+    pub passed: usize,
+    cost: Cost,
+    scoping: Option<Scoping>,
+    /// For each stop, the position of its scope in the request.
+    scope_indexes: [u8; MAX_SCOPES],
+}
+
+/// One gate on the path of a contender.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct JoinedGate {
+    pub gate: GateId,
+    /// The index of the gate's scope in [`Lane::accounts`].
+    pub account_index: usize,
+}
+
+/// What all requests of a lane have in common.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct LaneKey {
+    pub scope_set: ScopeSet,
+    pub niceness: Niceness,
+    pub tenant: TenantId,
+}
+
+/// The requests with one niceness, tenant and route.
+#[derive(Debug)]
+pub(super) struct Lane {
+    scope_set: ScopeSet,
+    pub niceness: Niceness,
+    tenant: TenantId,
+    /// Its scopes by their ids, and then the connection.
+    pub accounts: Box<[LaneAccount]>,
+    /// Those in [`State::Waiting`].
+    pub waiting: WaiterList,
+    /// The first of them, once it competes.
+    pub head: Option<EntryId>,
+    /// The stop whose scope has blocked it last, unless it has passed freely since.
+    pub blocked_at: Option<usize>,
+    entries: usize,
+}
+
+/// A lane in one of its accounts.
+#[derive(Debug)]
+pub(super) struct LaneAccount {
+    pub account: AccountId,
+    pub share: ShareId,
+    pub backlog: Backlog,
+}
+
+/// The requests of one connection, with the lanes, tenants and turns that the requests keep alive.
+#[derive(Debug, Default)]
+pub(super) struct Requests {
+    entries: PagedSlab<Entry>,
+    by_index: PagedTable<EntryId>,
+    lanes: PagedSlab<Lane>,
+    lane_ids: BTreeMap<LaneKey, LaneId>,
+    /// Those that estimates count, by the share of their tenant at the connection.
+    by_position: BTreeSet<(ShareId, QueuePosition, EntryId)>,
+    tenants: Tenants,
+    turns: Turns,
+}
+
+impl State {
+    pub(super) const fn index(self) -> Option<SlabIndex> {
+        match self {
+            Self::Waiting(index) | Self::Planned(index) | Self::Suspended(index) => Some(index),
+            Self::Away | Self::Expected | Self::Overdue => None,
+        }
+    }
+}
+
+impl Entry {
+    /// Its scope at a stop. `None` at the connection.
+    pub(super) fn scope(&self, account_index: usize) -> Option<&Scope> {
+        Scoping::scopes_of(self.scoping.as_ref())
+            .get(usize::from(*self.scope_indexes.get(account_index)?))
+    }
+
+    #[inline]
+    pub(super) fn cost_at(&self, account_index: usize) -> Cost {
+        self.scope(account_index).map_or(self.cost, |scope| scope.cost_of(self.cost))
+    }
+
+    /// How far its grant moves the turn of its tenant.
+    pub(super) fn stride_at(&self, account_index: usize) -> VirtualTime {
+        stride(self.cost_at(account_index).units, weight_of(self.scoping.as_ref()))
+    }
+
+    /// What estimates count of it. `None` if they skip it.
+    #[inline]
+    pub(super) fn backlog_at(&self, account_index: usize) -> Option<Backlog> {
+        let (own, none) = (Load::of(self.cost_at(account_index)), Load::default());
+        match self.state {
+            State::Waiting(_) | State::Planned(_) => Some(Backlog { present: own, away: none }),
+            State::Away | State::Expected => Some(Backlog { present: none, away: own }),
+            State::Suspended(_) | State::Overdue => None,
+        }
+    }
+}
+
+impl Lane {
+    /// The stop of the connection.
+    pub(super) const fn connection_index(&self) -> usize {
+        self.accounts.len() - 1
+    }
+
+    pub(super) fn share_at(&self, account_index: usize) -> ShareId {
+        must_exist(self.accounts.get(account_index)).map_or(ShareId::MAX, |it| it.share)
+    }
+
+    /// Its stop in an account, if it needs that.
+    pub(super) fn find_account(&self, account: AccountId) -> Option<(usize, &LaneAccount)> {
+        self.accounts.iter().enumerate().find(|(_, it)| it.account == account)
+    }
+
+    /// Whether it is in the tallies of the account at a stop.
+    pub(super) fn counts_at(&self, account_index: usize) -> bool {
+        self.blocked_at.is_none_or(|at| at == account_index)
+    }
+}
+
+/// The route of a request, and the position of each of these scopes in it.
+pub(super) fn scope_set_of(
+    accounts: &Accounts,
+    scoping: Option<&Scoping>,
+) -> (ScopeSet, [u8; MAX_SCOPES]) {
+    let mut found = [(CONNECTION, u8::MAX); MAX_SCOPES];
+    for ((slot, scope), scope_index) in found.iter_mut().zip(Scoping::scopes_of(scoping)).zip(0..) {
+        // An id of no scope is never charged. Admission has found all of them in memory.
+        *slot = (accounts.find(scope.name()).unwrap_or(UNLOADED_SCOPE), scope_index);
+    }
+    found.sort_unstable();
+    (found.map(|(id, _)| id), found.map(|(_, scope_index)| scope_index))
+}
+
+impl Requests {
+    /// See [`Lanes::shed`](super::Lanes::shed).
+    pub(super) fn free_step(&mut self) -> bool {
+        free_map_step(&mut self.lane_ids)
+            && free_set_step(&mut self.by_position)
+            && self.entries.free_step()
+            && self.by_index.free_step()
+            && self.lanes.free_step()
+            && self.tenants.free_step()
+            && self.turns.free_step()
+    }
+
+    pub(super) const fn tenants(&self) -> &Tenants {
+        &self.tenants
+    }
+
+    pub(super) const fn turns(&self) -> &Turns {
+        &self.turns
+    }
+
+    /// A request and its lane.
+    #[inline]
+    pub(super) fn get(&self, id: EntryId) -> Option<(&Entry, &Lane)> {
+        let entry = must_exist(self.entries.get(id as usize))?;
+        Some((entry, must_exist(self.lanes.get(entry.lane))?))
+    }
+
+    #[inline]
+    pub(super) fn get_mut(&mut self, id: EntryId) -> Option<(&mut Entry, &mut Lane, &mut Turns)> {
+        let entry = must_exist(self.entries.get_mut(id as usize))?;
+        let lane = must_exist(self.lanes.get_mut(entry.lane))?;
+        Some((entry, lane, &mut self.turns))
+    }
+
+    pub(super) fn lane_mut(&mut self, id: LaneId) -> Option<&mut Lane> {
+        must_exist(self.lanes.get_mut(id))
+    }
+
+    /// The request that was at an index of the queue when that was followed last.
+    pub(super) fn at_queue_index(&self, index: SlabIndex) -> Option<EntryId> {
+        self.by_index.get(index as usize).copied()
+    }
+
+    pub(super) fn find_lane(&self, key: LaneKey) -> Option<(LaneId, &Lane)> {
+        let id = *self.lane_ids.get(&key)?;
+        Some((id, must_exist(self.lanes.get(id))?))
+    }
+
+    /// The lanes of a route that are more urgent than this niceness.
+    pub(super) fn more_urgent_lanes(
+        &self,
+        scope_set: ScopeSet,
+        niceness: Niceness,
+    ) -> impl Iterator<Item = &Lane> {
+        let first_key = |niceness| LaneKey { scope_set, niceness, tenant: 0 };
+        let ids = self.lane_ids.range(first_key(Niceness::URGENT)..first_key(niceness));
+        ids.filter_map(|(_, id)| must_exist(self.lanes.get(*id)))
+    }
+
+    /// The counted requests of a share at the connection, from one place to another.
+    pub(super) fn between(
+        &self,
+        share: ShareId,
+        range: Range<QueuePosition>,
+    ) -> impl DoubleEndedIterator<Item = (&Entry, &Lane)> {
+        let keys = self.by_position.range((share, range.start, 0)..(share, range.end, 0));
+        keys.filter_map(|&(_, _, id)| self.get(id))
+    }
+
+    /// Adds a request, which does not compete yet.
+    pub(super) fn insert(
+        &mut self,
+        now: LedgerTime,
+        accounts: &mut Accounts,
+        terms: &Terms,
+        position: QueuePosition,
+        state: State,
+    ) -> EntryId {
+        let (scoping, path, cost) = (terms.scoping.clone(), Vec::new(), terms.cost);
+        let (scope_set, scope_indexes) = scope_set_of(accounts, scoping.as_ref());
+        let tenant = self.tenants.find_or_add(scoping.as_ref());
+        let mut entry =
+            Entry { lane: 0, position, state, path, passed: 0, cost, scoping, scope_indexes };
+        let niceness = terms.niceness;
+        entry.lane =
+            *self.lane_ids.entry(LaneKey { scope_set, niceness, tenant }).or_insert_with(|| {
+                let ids = scope_set.into_iter().filter(|id| *id != CONNECTION).chain([CONNECTION]);
+                let lane_accounts = ids.enumerate().map(|(account_index, account)| {
+                    let (units, weight) =
+                        (entry.cost_at(account_index).units, weight_of(terms.scoping.as_ref()));
+                    accounts.change_ref_count(now, account, 1);
+                    let share = self.turns.join(
+                        LevelKey { account, niceness },
+                        tenant,
+                        units,
+                        weight,
+                        position,
+                    );
+                    LaneAccount { account, share, backlog: Backlog::default() }
+                });
+                self.tenants.count_lane(tenant, 1);
+                self.lanes.insert(Lane {
+                    scope_set,
+                    niceness,
+                    tenant,
+                    accounts: lane_accounts.collect(),
+                    waiting: WaiterList::default(),
+                    head: None,
+                    blocked_at: None,
+                    entries: 0,
+                })
+            });
+        if let Some(lane) = self.lane_mut(entry.lane) {
+            lane.entries += 1;
+        }
+        let id = EntryId::try_from(self.entries.insert(entry)).unwrap_or(EntryId::MAX);
+        if let Some(index) = state.index() {
+            self.by_index.insert(index as usize, id);
+            self.tenants.count_waiter(tenant, 1);
+        }
+        self.update_backlog(id, true);
+        id
+    }
+
+    /// Removes a request that does not compete, and is not among the waiting ones of its lane.
+    pub(super) fn remove(&mut self, now: LedgerTime, accounts: &mut Accounts, id: EntryId) {
+        self.update_backlog(id, false);
+        let Some(entry) = must_exist(self.entries.remove(id as usize)) else { return };
+        let Some(lane) = must_exist(self.lanes.get_mut(entry.lane)) else { return };
+        if let Some(index) = entry.state.index().map(|index| index as usize) {
+            self.tenants.count_waiter(lane.tenant, -1);
+            if self.by_index.get(index) == Some(&id) {
+                self.by_index.remove(index);
+            }
+        }
+        lane.entries -= 1;
+        if lane.entries == 0
+            && let Some(lane @ Lane { scope_set, niceness, tenant, .. }) =
+                self.lanes.remove(entry.lane)
+        {
+            self.lane_ids.remove(&LaneKey { scope_set, niceness, tenant });
+            self.tenants.count_lane(tenant, -1);
+            for LaneAccount { account, share, .. } in lane.accounts {
+                self.turns.leave(share);
+                accounts.change_ref_count(now, account, -1);
+            }
+        }
+    }
+
+    /// Ceases to count a holder that has not come back.
+    pub(super) fn mark_overdue(&mut self, id: EntryId) {
+        self.update_backlog(id, false);
+        if let Some((entry, ..)) = self.get_mut(id) {
+            entry.state = State::Overdue;
+        }
+    }
+
+    /// Notes which scope blocks the lane of a request, or that none does.
+    pub(super) fn mark_blocked(&mut self, id: EntryId, at: Option<usize>) {
+        let Some((_, lane, turns)) = self.get_mut(id) else { return };
+        if lane.blocked_at == at {
+            return;
+        }
+        // Subtract the lane's backlog under the old value, and add the backlog under the new value.
+        for (blocked_at, is_added) in [(lane.blocked_at, false), (at, true)] {
+            lane.blocked_at = blocked_at;
+            for (account_index, it) in lane.accounts.iter().enumerate() {
+                if lane.counts_at(account_index) {
+                    turns.update_backlog(
+                        it.share,
+                        it.backlog,
+                        is_added,
+                        blocked_at == Some(account_index),
+                    );
+                }
+            }
+        }
+    }
+
+    /// Adds a request to the backlogs that estimates use, or subtracts the request.
+    fn update_backlog(&mut self, id: EntryId, is_added: bool) {
+        let Some((entry, lane, turns)) = self.get_mut(id) else { return };
+        for (account_index, it) in lane.accounts.iter_mut().enumerate() {
+            let Some(own) = entry.backlog_at(account_index) else { return };
+            it.backlog = if is_added { it.backlog + own } else { it.backlog - own };
+            if lane.blocked_at.is_none_or(|at| at == account_index) {
+                turns.update_backlog(it.share, own, is_added, lane.blocked_at.is_some());
+            }
+        }
+        let key = (lane.share_at(lane.connection_index()), entry.position, id);
+        if is_added {
+            self.by_position.insert(key);
+        } else {
+            self.by_position.remove(&key);
+        }
+    }
+}
