@@ -75,6 +75,11 @@ impl<T> PagedSlab<T> {
             Some(index) => self.further.as_mut()?.remove(index),
         }
     }
+
+    /// All values with their indexes, lowest index first.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (usize, &T)> {
+        (0..self.capacity()).filter_map(|index| Some((index, self.get(index)?))).take(self.len())
+    }
 }
 
 impl<T> Default for PagedSlab<T> {
@@ -129,6 +134,11 @@ impl<T> PagedTable<T> {
     pub(crate) fn free_step(&mut self) -> bool {
         self.0.pop();
         self.0.is_empty()
+    }
+
+    /// Counts the values, in linear time.
+    pub(crate) fn count(&self) -> usize {
+        self.0.iter().flatten().flatten().count()
     }
 }
 

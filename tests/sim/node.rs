@@ -61,6 +61,8 @@ pub struct Node {
     pub shards: Vec<Shard<Reply>>,
     /// How often each shard has crashed.
     pub shard_crashes: Vec<u64>,
+    /// The number of calls to the shards, which decides when the lanes are checked.
+    pub shard_calls: u64,
     /// The owner generation of shard 0. The other shards count up from it.
     pub first_owner_generation: u64,
     /// Calls that have no owner yet.

@@ -19,6 +19,10 @@ use turnstile_engine::time::{LedgerTime, Timestamp};
 use crate::sim::session::{Reply, ReplyTarget, ToRouter};
 use crate::sim::world::{Event, World};
 
+/// The consistency check visits every request of a shard, so only some calls are followed by one.
+/// The number is prime, so that the checks do not fall into step with a cycle of calls.
+const CALLS_PER_LANES_CHECK: u64 = 31;
+
 /// The state of a node that its shards can read.
 #[derive(Debug)]
 pub struct LocalView<'a> {
@@ -68,6 +72,10 @@ impl World {
             loaded,
         };
         call(&mut node.shards[shard], local, &view);
+        node.shard_calls += 1;
+        if node.shard_calls.is_multiple_of(CALLS_PER_LANES_CHECK) {
+            node.shards[shard].assert_lanes_consistent();
+        }
     }
 
     pub fn wake(&mut self, n: usize) {

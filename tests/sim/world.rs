@@ -186,6 +186,7 @@ impl World {
             writing: None,
             proposer: Proposer::new(incarnation, shards),
             shards: Vec::new(),
+            shard_calls: 0,
             shard_crashes: vec![0; usize::from(self.scenario.shards)],
             first_owner_generation: self.random.random::<u64>() / 2,
             unrouted: BTreeSet::new(),

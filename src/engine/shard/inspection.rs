@@ -144,6 +144,16 @@ impl<T: ReplyChannel> Shard<T> {
         None
     }
 
+    /// Runs [`Throttle::assert_lanes_consistent`] on every connection in memory, for tests.
+    ///
+    /// # Panics
+    /// If an index is broken.
+    pub fn assert_lanes_consistent(&self) {
+        for (_, connection) in self.connections.loaded().partitions().iter().flatten() {
+            connection.throttle().assert_lanes_consistent();
+        }
+    }
+
     /// The id of the shard.
     #[must_use]
     pub const fn id(&self) -> ShardId {

@@ -27,6 +27,16 @@ impl<T> Throttle<T> {
         self.line.lanes().map_or(0, Lanes::tenant_count)
     }
 
+    /// Checks that all indexes of the lanes agree. The check is slow, and is meant for tests.
+    ///
+    /// # Panics
+    /// If an index is broken.
+    pub fn assert_lanes_consistent(&self) {
+        if let Some(lanes) = self.line.lanes() {
+            lanes.assert_consistent(self.queue());
+        }
+    }
+
     /// The stamp at which a scope was copied from the ledger. `None` if it is not in memory.
     #[must_use]
     pub fn scope_copied_at(&self, name: &ScopeName) -> Option<LedgerTime> {

@@ -141,6 +141,7 @@ impl Engine {
             }
         }
         let mut answers = self.answers();
+        self.owner.shard.assert_lanes_consistent();
         // Only grants have an order.
         answers.sort_by_key(|(number, kind, _)| (*kind != Kind::Granted).then_some(*number));
         if let Event::Ask(number, _) = *event {

@@ -212,4 +212,27 @@ impl Accounts {
     pub(super) fn pop_reporting(&mut self) -> Option<AccountId> {
         self.reporting.pop_front()
     }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = (AccountId, &Account)> {
+        self.all.iter().map(|(id, account)| (id, account.as_ref()))
+    }
+
+    /// Checks the indexes and reference counts. `references` has one item for each reference.
+    pub(super) fn assert_consistent(&self, references: &[AccountId]) {
+        assert!(
+            references.iter().all(|id| *id == CONNECTION || self.contains(*id)),
+            "scopes in use"
+        );
+        assert_eq!(self.by_name.len(), self.len(), "scopes by name");
+        assert!(self.eviction_checks.iter().all(|(_, id)| self.contains(*id)), "eviction checks");
+        for (id, account) in self.iter() {
+            assert_eq!(self.by_name.get(&account.name), Some(&id), "scopes by name");
+            let ref_count = references.iter().filter(|other| **other == id).count();
+            assert_eq!(account.ref_count, ref_count, "references to a scope");
+            let checks = self.eviction_checks.iter().filter(|(_, other)| *other == id).count();
+            assert_eq!(checks, usize::from(account.has_eviction_check), "eviction checks");
+            assert!(ref_count > 0 || checks > 0, "an unused scope would never be evicted");
+            assert!(!account.has_reports() || self.reporting.contains(&id), "scopes with reports");
+        }
+    }
 }

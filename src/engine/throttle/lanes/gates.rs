@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::accounts::AccountId;
+use super::consistency::{Membership, assert_same_items};
 use super::constraint::Constraint;
 use super::must_exist;
 use super::requests::EntryId;
@@ -318,5 +319,60 @@ impl Gates {
 
     pub(super) fn next_wake(&self) -> Option<LedgerTime> {
         self.wakes.first().map(|(at, _)| *at)
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.all.len()
+    }
+
+    /// Checks all gates against the paths of the contenders.
+    pub(super) fn assert_consistent(&self, turns: &Turns, memberships: &[Membership]) {
+        let (mut member_count, mut strides, mut wakes) = (0, BTreeMap::new(), Vec::new());
+        for (id, gate) in self.all.iter() {
+            let (mut ref_count, mut members, mut reserved) = (0, 0, 0);
+            for &Membership { side, member, .. } in memberships.iter().filter(|it| it.gate == id) {
+                ref_count += 1;
+                let Some(side) = side else { continue };
+                members += 1;
+                let stride = self.members.get(&member.key(id, side));
+                assert_eq!(stride, Some(&member.stride), "members of gates");
+                let group_strides = strides.entry((id, member.share)).or_insert(0);
+                if side == Side::Reserved {
+                    reserved += member.amount;
+                    *group_strides += member.stride;
+                } else {
+                    assert!(!self.has_later_reservation(id, member), "order within a group");
+                }
+            }
+            assert!(ref_count > 0, "a gate is on no path");
+            assert_eq!(gate.ref_count, ref_count, "references to a gate");
+            assert_eq!(gate.members, members, "members of gates");
+            assert_eq!(gate.reserved, reserved, "reserved capacity of a gate");
+            assert!(!gate.is_dirty || self.dirty.contains(&id), "dirty gates");
+            member_count += members;
+            wakes.extend(gate.wakes_at.map(|at| (at, id)));
+        }
+        assert_eq!(self.members.len(), member_count, "members of gates");
+        assert_same_items(&self.wakes, wakes, "timers of gates");
+        for key in strides.keys() {
+            assert!(self.groups.contains_key(key) || self.stale.contains(key), "groups of gates");
+        }
+        let mut ranks = Vec::new();
+        for (key @ &(id, share), group) in &self.groups {
+            let expected = strides.get(key).copied();
+            assert_eq!(group.reserved_strides, expected.unwrap_or(0), "strides of a group");
+            if !self.stale.contains(key) {
+                assert!(expected.is_some(), "a group has no member");
+                assert_eq!(
+                    group.boundary,
+                    self.boundary_of_group(turns, id, share),
+                    "ranks at gates"
+                );
+            }
+            for (side, rank) in group.boundary.sides() {
+                ranks.extend(rank.map(|rank| (id, side, rank)));
+            }
+        }
+        assert_same_items(&self.ranks, ranks, "ranks at gates");
     }
 }

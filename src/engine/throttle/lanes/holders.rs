@@ -13,7 +13,8 @@ use std::ops::Range;
 use std::time::Duration;
 
 use super::super::{LedgerClock, Now};
-use super::requests::{EntryId, State};
+use super::consistency::assert_same_items;
+use super::requests::{EntryId, Requests, State};
 use super::{AccountId, Lanes, must_exist};
 use crate::fault::Fault;
 use crate::grant::Sequence;
@@ -80,6 +81,23 @@ impl Holders {
         let holder = self.by_position.remove(&position)?;
         self.timers.remove(&(holder.changes_at, position));
         Some(holder)
+    }
+
+    /// Checks the indexes and timers against the deferred requests.
+    pub(super) fn assert_consistent(&self, requests: &Requests) {
+        let (mut timers, mut expected) = (Vec::new(), Vec::new());
+        for (id, entry, _) in requests.iter().filter(|(_, entry, _)| entry.state.index().is_none())
+        {
+            let holder = self.by_position.get(&entry.position);
+            assert_eq!(holder.map(|holder| holder.id), Some(id), "ticket holders by position");
+            timers.extend(holder.map(|holder| (holder.changes_at, entry.position)));
+            if entry.state == State::Expected {
+                expected.push(id);
+            }
+        }
+        assert_eq!(self.by_position.len(), timers.len(), "ticket holders by position");
+        assert_same_items(&self.timers, timers, "timers of ticket holders");
+        assert_same_items(&self.expected, expected, "expected ticket holders");
     }
 }
 

@@ -32,6 +32,7 @@ mod accounts;
 mod admission;
 mod ahead;
 mod assignment;
+mod consistency;
 mod constraint;
 mod gates;
 mod holders;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::super::load::{Load, Loads};
+use super::consistency::assert_same_items;
 use super::requests::EntryId;
 use super::turns::{Rank, ShareId, Turns, VirtualTime};
 use crate::cost::Cost;
@@ -127,5 +128,27 @@ impl ReadyQueue {
             }
         }
         reserved
+    }
+
+    /// Checks the queue against the heads and the ticket holders that have passed all their gates.
+    pub(super) fn assert_consistent(
+        &self,
+        turns: &Turns,
+        heads: Vec<ReadyKey>,
+        holders: &BTreeMap<ReadyKey, HolderClaim>,
+    ) {
+        assert_same_items(&self.heads, heads, "ready heads");
+        assert_eq!(&self.holders, holders, "ready ticket holders");
+        let mut shares: Vec<_> = self.heads.iter().map(|key| key.share).collect();
+        shares.extend(&self.stale);
+        shares.sort_unstable();
+        shares.dedup();
+        for &share in shares.iter().filter(|share| !self.stale.contains(share)) {
+            let cached = self.ranks.get(share).copied();
+            assert_eq!(cached, self.rank_of_oldest_head(turns, share), "ranks of ready heads");
+        }
+        let ranks = shares.iter().filter_map(|share| self.ranks.get(*share).copied());
+        assert_same_items(&self.order, ranks, "order of ready heads");
+        assert_eq!(self.ranks.count(), self.order.len(), "ranks of ready heads");
     }
 }

@@ -8,6 +8,7 @@ use std::ops::Range;
 
 use super::super::load::Load;
 use super::accounts::{AccountId, Accounts, CONNECTION, UNLOADED_SCOPE};
+use super::consistency::assert_same_items;
 use super::gates::GateId;
 use super::must_exist;
 use super::tenants::{TenantId, Tenants, weight_of};
@@ -380,6 +381,63 @@ impl Requests {
             self.by_position.insert(key);
         } else {
             self.by_position.remove(&key);
+        }
+    }
+
+    /// All requests with their ids and lanes.
+    pub(super) fn iter(&self) -> impl Iterator<Item = (EntryId, &Entry, &Lane)> {
+        self.entries.iter().filter_map(|(id, entry)| {
+            Some((EntryId::try_from(id).ok()?, entry, must_exist(self.lanes.get(entry.lane))?))
+        })
+    }
+
+    pub(super) fn lanes(&self) -> impl Iterator<Item = &Lane> {
+        self.lanes.iter().map(|(_, lane)| lane)
+    }
+
+    /// Checks the indexes, lanes, tenants and turns against the entries.
+    pub(super) fn assert_consistent(&self) {
+        let (mut counted, mut tenants_of_waiters) = (Vec::new(), Vec::new());
+        for (id, entry, lane) in self.iter() {
+            if let Some(index) = entry.state.index() {
+                assert_eq!(self.at_queue_index(index), Some(id), "requests by queue index");
+                tenants_of_waiters.push(lane.tenant);
+            }
+            if matches!(entry.state, State::Waiting(_)) {
+                assert!(lane.waiting.contains(entry.position, id), "waiters of a lane");
+            }
+            if entry.backlog_at(lane.connection_index()).is_some() {
+                counted.push((lane.share_at(lane.connection_index()), entry.position, id));
+            }
+        }
+        assert_eq!(self.by_index.count(), tenants_of_waiters.len(), "requests by queue index");
+        assert_same_items(&self.by_position, counted, "requests by position");
+        assert_eq!(self.lane_ids.len(), self.lanes.len(), "lanes by key");
+        for (id, lane) in self.lanes.iter() {
+            self.assert_lane_consistent(id, lane);
+        }
+        let tenants_of_lanes: Vec<_> = self.lanes().map(|lane| lane.tenant).collect();
+        self.tenants.assert_consistent(&tenants_of_lanes, &tenants_of_waiters);
+        self.turns.assert_consistent(&self.lanes().collect::<Vec<_>>());
+    }
+
+    fn assert_lane_consistent(&self, id: LaneId, lane: &Lane) {
+        let Lane { scope_set, niceness, tenant, .. } = *lane;
+        let key = LaneKey { scope_set, niceness, tenant };
+        assert_eq!(self.lane_ids.get(&key), Some(&id), "lanes by key");
+        let entries = self.entries.iter().map(|(_, entry)| entry);
+        let entries: Vec<_> = entries.filter(|entry| entry.lane == id).collect();
+        assert!(!entries.is_empty(), "a lane has no request");
+        assert_eq!(lane.entries, entries.len(), "requests of a lane");
+        let waiting = entries.iter().filter(|entry| matches!(entry.state, State::Waiting(_)));
+        assert_eq!(lane.waiting.len(), waiting.count(), "waiters of a lane");
+        assert_eq!(lane.head, lane.waiting.first(), "head of a lane");
+        for (index, &LaneAccount { account, share, backlog }) in lane.accounts.iter().enumerate() {
+            let found = self.turns.find(LevelKey { account, niceness }, tenant);
+            assert_eq!(found.map(|(id, _)| id), Some(share), "share of a lane");
+            let parts = entries.iter().filter_map(|entry| entry.backlog_at(index));
+            let sum = parts.fold(Backlog::default(), |sum, part| sum + part);
+            assert_eq!(backlog, sum, "backlog of a lane");
         }
     }
 }

@@ -83,4 +83,20 @@ impl Tenants {
             self.by_key.remove(&key);
         }
     }
+
+    /// Checks the index and the counts. The arguments list the tenant of each lane and each waiter.
+    pub(super) fn assert_consistent(&self, of_lanes: &[TenantId], of_waiters: &[TenantId]) {
+        assert!(of_lanes.iter().all(|id| self.all.get(*id).is_some()), "tenants of lanes");
+        assert_eq!(self.by_key.len(), self.all.len(), "tenants by key");
+        let mut keys_with_waiters = 0;
+        for (id, tenant) in self.all.iter() {
+            let count_in = |ids: &[TenantId]| ids.iter().filter(|other| **other == id).count();
+            assert_eq!(self.by_key.get(&tenant.key), Some(&id), "tenants by key");
+            assert!(tenant.lanes > 0, "a tenant has no lane");
+            assert_eq!(tenant.lanes, count_in(of_lanes), "lanes of a tenant");
+            assert_eq!(tenant.waiters, count_in(of_waiters), "waiters of a tenant");
+            keys_with_waiters += usize::from(tenant.waiters > 0 && !tenant.key.is_empty());
+        }
+        assert_eq!(self.keys_with_waiters, keys_with_waiters, "fairness keys with waiters");
+    }
 }

@@ -13,8 +13,9 @@ use std::ops::{Add, Sub};
 
 use super::super::load::Load;
 use super::accounts::AccountId;
+use super::consistency::assert_same_items;
 use super::must_exist;
-use super::requests::EntryId;
+use super::requests::{EntryId, Lane};
 use super::tenants::TenantId;
 use crate::incremental_drop::{free_map_step, free_set_step};
 use crate::pages::PagedSlab;
@@ -327,6 +328,53 @@ impl Turns {
             count: level.shares - usize::from(share.is_some()),
             level,
         })
+    }
+
+    /// Checks the indexes, and recomputes the sums of all shares and levels from the lanes.
+    pub(super) fn assert_consistent(&self, lanes: &[&Lane]) {
+        assert_eq!(self.level_ids.len(), self.levels.len(), "levels by key");
+        assert_eq!(self.share_ids.len(), self.shares.len(), "shares by key");
+        let mut blocked_by_scope = BTreeMap::new();
+        for (level_id, level) in self.levels.iter() {
+            assert_eq!(self.level_ids.get(&level.key), Some(&level_id), "levels by key");
+            let (mut shares, mut level_backlog, mut blocked) = (0, Backlog::default(), 0);
+            for (id, share) in self.shares.iter().filter(|(_, share)| share.level == level_id) {
+                assert_eq!(
+                    self.share_ids.get(&(level_id, share.tenant)),
+                    Some(&id),
+                    "shares by key"
+                );
+                let (mut lane_count, mut backlog) = (0, Backlog::default());
+                for lane in lanes {
+                    let found = lane.find_account(level.key.account);
+                    let Some((index, account)) = found.filter(|(_, it)| it.share == id) else {
+                        continue;
+                    };
+                    lane_count += 1;
+                    if lane.counts_at(index) {
+                        backlog = backlog + account.backlog;
+                    }
+                    if lane.blocked_at == Some(index) {
+                        blocked += account.backlog.present.count;
+                    }
+                }
+                assert!(lane_count > 0, "a share has no lane");
+                assert_eq!(share.lanes, lane_count, "lanes of a share");
+                assert_eq!(share.backlog, backlog, "backlog of a share");
+                shares += 1;
+                level_backlog = level_backlog + backlog;
+            }
+            assert!(shares > 0, "a level has no share");
+            assert_eq!(level.shares, shares, "shares of a level");
+            assert_eq!(level.backlog, level_backlog, "backlog of a level");
+            assert_eq!(level.blocked, blocked, "blocked waiters of a level");
+            if blocked > 0 {
+                *blocked_by_scope.entry(level.key.account).or_default() += blocked;
+            }
+        }
+        assert_eq!(self.blocked, blocked_by_scope, "blocked waiters by scope");
+        let by_count = self.blocked.iter().map(|(id, count)| (Reverse(*count), *id));
+        assert_same_items(&self.most_blocking, by_count, "most blocking scopes");
     }
 }
 
