@@ -63,7 +63,8 @@ impl<T> PagedSlab<T> {
         PAGE + self.further.get_or_insert_with(empty).insert(value)
     }
 
-    /// Frees one page, after which the slab is of no use. Returns whether only the first is left.
+    /// Frees one page. Returns true when only the first page is left. Do not use the slab
+    /// afterwards.
     pub(crate) fn free_step(&mut self) -> bool {
         self.further.as_mut().is_none_or(|further| further.pages.pop().is_none())
     }

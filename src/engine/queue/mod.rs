@@ -4,7 +4,7 @@
 //! at most once; [`Queue::remove`] takes a waiter out of every index at once. Must not: know why a
 //! request waits, or how its answer is sent (`T` belongs to the owner).
 //!
-//! Waiters are stored in a slab. One list per niceness lists their slab indexes in arrival order,
+//! Waiters are stored in a slab. One list per niceness has their slab indexes in arrival order,
 //! and a hash table finds them by request id. Insertion and removal at the front take constant
 //! time; removal from the middle searches one list. Lists and hash table hold only numbers, and the
 //! slab reuses the index that was freed last, so that decisions stay in the CPU caches even if the

@@ -1,12 +1,12 @@
-//! The position of a request among those of its niceness.
+//! The sort key of a request among the requests of the same niceness.
 
 use crate::grant::ArrivalNumber;
 use crate::time::{LedgerTime, Timestamp};
 
-/// The first position behind those of jobs that have begun. Ledger time needs 146 years to reach it.
+/// The first position after the jobs that have begun. Ledger time needs 146 years to get here.
 const FIRST_NOT_BEGUN: u64 = 1 << 62;
 
-/// The first position behind those of previous owners' tickets, whose times need 73 years to reach it.
+/// The first position after the tickets of previous owners, whose times need 73 years to get here.
 const FIRST_BY_AGE: u64 = 3 << 61;
 
 /// The first position that is an owner's own arrival number.
@@ -33,8 +33,8 @@ impl QueuePosition {
 
     /// The position of a later call of a job that began at `since`.
     ///
-    /// It is before those of all jobs that have not begun, even if they have arrived earlier and
-    /// were away at their turn. They would otherwise hold up a job that has a worker and a timeout.
+    /// The call comes before all jobs that have not begun, even jobs that arrived earlier and were
+    /// away at their turn. Such jobs would otherwise delay a job that has a worker and a timeout.
     #[must_use]
     pub fn of_begun_job(since: LedgerTime) -> Self {
         Self(since.as_nanos().min(FIRST_NOT_BEGUN - 1))

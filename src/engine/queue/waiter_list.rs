@@ -1,11 +1,15 @@
-//! The waiters of one niceness, in order of arrival.
+//! A list of waiters sorted by queue position. The queue has one list for each niceness, and each
+//! fair-queuing lane has one too.
+//!
+//! Removal from the middle is lazy deletion: a tombstone stays behind, so that no entries shift.
+//! The list is compacted when tombstones outnumber waiters, at amortised constant cost.
 
 use std::collections::VecDeque;
 
 use super::{QueuePosition, SlabIndex};
 use crate::cost::Cost;
 
-/// A list is compacted when it has this many more tombstones than waiters.
+/// A list is compacted when tombstones outnumber waiters by more than this margin.
 const MAX_EXTRA_TOMBSTONES: usize = 16;
 
 /// An entry without a waiter is a tombstone: its waiter was removed from the middle.
@@ -44,7 +48,8 @@ impl WaiterList {
         self.entries.iter().filter_map(|entry| entry.waiter)
     }
 
-    /// All waiters before this position, in order. `None` if that is all of them.
+    /// The waiters before `position`, in order. `None` if the whole list is before `position`, so
+    /// that the caller can use the totals instead.
     pub(crate) fn before(
         &self,
         position: QueuePosition,
@@ -70,7 +75,7 @@ impl WaiterList {
         found
     }
 
-    /// Inserts a waiter at its position, behind others that have the same.
+    /// Inserts a waiter in order, behind other waiters with the same position.
     pub(crate) fn insert(&mut self, position: QueuePosition, waiter: SlabIndex, cost: Cost) {
         self.len += 1;
         self.load = self.load + cost;
@@ -110,7 +115,7 @@ impl WaiterList {
         }
     }
 
-    /// Removes a waiter that has this position and cost. Returns whether it was in this list.
+    /// Removes the waiter with this position and cost. Returns whether the waiter was in the list.
     pub(crate) fn remove(&mut self, position: QueuePosition, index: SlabIndex, cost: Cost) -> bool {
         let first = self.entries.partition_point(|entry| entry.position < position);
         let mut same =

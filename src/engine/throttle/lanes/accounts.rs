@@ -1,6 +1,7 @@
-//! The scopes of one connection that are in memory.
+//! The cache of one connection's scopes.
 //!
-//! Promises: a scope stays while anything refers to it, and leaves by itself afterwards.
+//! Promises: scopes are reference-counted, so a scope stays in memory while a lane or a proposal
+//! refers to the scope. An unreferenced scope is evicted after an idle time.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -30,20 +31,21 @@ pub(super) const UNLOADED_SCOPE: AccountId = CONNECTION - 1;
 pub(super) struct Account {
     pub name: ScopeName,
     pub mirror: Mirror,
-    /// The stamp of the newest entry that was applied when its limiter was copied.
+    /// The stamp of the newest applied log entry when the limiter was copied from the ledger.
     pub copied_at: LedgerTime,
-    /// What the next proposal tells the ledger. The mirror knows it already.
+    /// The unused slots that the next proposal reports to the ledger, along with `starts`. The
+    /// mirror includes both already.
     pub returns: Vec<SlotReturn>,
     pub starts: Vec<ChargeStart>,
-    /// Its gates that a head has joined.
+    /// The gates of this scope. A gate exists only while a contender has joined the gate.
     pub gates: Vec<GateId>,
     pub planned: PlannedCost,
-    /// Its position in the proposal in flight, if that demands slots of it.
+    /// The scope's index in the proposal in flight, if the proposal demands slots of this scope.
     pub proposed_at: Option<usize>,
-    /// The number of lanes and proposals that refer to it.
+    /// The number of lanes and proposals that refer to this scope.
     ref_count: usize,
     used_at: LedgerTime,
-    /// Whether it is in [`Accounts::checks`].
+    /// Whether the scope is in [`Accounts::eviction_checks`].
     has_eviction_check: bool,
 }
 
@@ -53,12 +55,13 @@ pub(super) struct Accounts {
     /// Boxed, so that the slab grows in small steps.
     all: PagedSlab<Box<Account>>,
     by_name: BTreeMap<ScopeName, AccountId>,
-    /// The ids that were found last, newest first. Each step of an admission asks for the same.
+    /// A cache of the latest lookups, newest first. Admission looks up the same scopes repeatedly.
     recent: Cell<[AccountId; MAX_SCOPES]>,
-    /// When to check whether a scope is still in use. One that has users then is checked again only
-    /// after the last has left, so that waiting costs no work.
+    /// When to try to evict each scope. A scope that is still referenced gets no further check
+    /// until the last reference ends, so that a long wait causes no periodic work.
     eviction_checks: BTreeSet<(LedgerTime, AccountId)>,
-    /// The scopes with returns, starts or news. Those that a proposal has taken along may remain.
+    /// The scopes with returns, starts or budgets to report. Removal is lazy, so a listed scope may
+    /// have reported already, or may have been evicted.
     reporting: VecDeque<AccountId>,
 }
 
@@ -69,7 +72,7 @@ impl Account {
 }
 
 impl Accounts {
-    /// See [`Lanes::shed`](super::Lanes::shed).
+    /// See [`Lanes::free_step`](super::Lanes::free_step).
     pub(super) fn free_step(&mut self) -> bool {
         free_map_step(&mut self.by_name)
             && free_set_step(&mut self.eviction_checks)
@@ -80,7 +83,7 @@ impl Accounts {
         self.all.len()
     }
 
-    /// The ids are below this.
+    /// An exclusive upper bound of the ids in use.
     pub(super) fn capacity(&self) -> usize {
         self.all.capacity()
     }
@@ -144,7 +147,7 @@ impl Accounts {
         self.eviction_checks.insert((now + UNUSED_FOR, id));
     }
 
-    /// Counts something that begins or ceases to refer to a scope.
+    /// Adds `change` to the reference count of a scope, and restarts the scope's idle time.
     pub(super) fn change_ref_count(&mut self, now: LedgerTime, id: AccountId, change: isize) {
         if let Some(account) = self.get_mut(id) {
             account.ref_count = account.ref_count.saturating_add_signed(change);
@@ -159,8 +162,8 @@ impl Accounts {
         self.eviction_checks.first().map(|(at, _)| *at)
     }
 
-    /// Checks a scope that is due, and removes it if the ledger's record of it is enough. Returns
-    /// whether one was due.
+    /// Runs the next due eviction check, and returns whether a check was due. An idle scope is
+    /// evicted only if the ledger's record is enough to load the scope again.
     pub(super) fn evict_next(&mut self, now: LedgerTime) -> bool {
         let is_due = self.next_eviction_check().is_some_and(|at| at <= now);
         let Some((_, id)) = is_due.then(|| self.eviction_checks.pop_first()).flatten() else {
@@ -180,7 +183,7 @@ impl Accounts {
         true
     }
 
-    /// A scope to which a return or a start is added.
+    /// Returns a scope to which the caller adds a return or a start, and schedules the report.
     pub(super) fn for_report(&mut self, id: AccountId) -> Option<&mut Account> {
         let account = must_exist(self.all.get_mut(id))?;
         if !account.has_reports() {
@@ -189,7 +192,7 @@ impl Accounts {
         Some(account)
     }
 
-    /// Changes a mirror in a way that may give it news for the ledger.
+    /// Changes a mirror, and schedules a report if the ledger must learn of the change.
     pub(super) fn update_mirror(&mut self, id: AccountId, change: impl FnOnce(&mut Mirror)) {
         let Some(account) = must_exist(self.all.get_mut(id)) else { return };
         let had_reports = account.has_reports();
@@ -203,7 +206,7 @@ impl Accounts {
         !self.reporting.is_empty()
     }
 
-    /// The scopes that may have something to tell the ledger.
+    /// The scopes that may have reports for the ledger.
     pub(super) fn reporting(&self) -> impl Iterator<Item = &Account> {
         self.reporting.iter().filter_map(|id| self.all.get(*id).map(Box::as_ref))
     }

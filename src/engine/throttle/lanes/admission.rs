@@ -1,4 +1,5 @@
-//! Which requests may wait for their scopes. All others are refused on arrival.
+//! Admission control for scopes: refuses on arrival a request whose cost or stated limits a scope
+//! cannot accept.
 
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use crate::rate::RateLimit;
 use crate::scope::{Scope, Scoping};
 use crate::time::LedgerTime;
 
-/// For how long after its pause the calls that a scope's platform has refused may come back.
+/// How long after the end of a scope's pause the calls that the platform refused may still return.
 const RETURN_DELAY: Duration = Duration::from_secs(1);
 
 impl Lanes {
@@ -18,15 +19,15 @@ impl Lanes {
         tenants.find(scoping).map_or(0, |id| tenants.waiters(id))
     }
 
-    /// Whether one of these scopes is paused, or was a moment ago.
+    /// Whether any scope of a request is paused, or was paused within [`RETURN_DELAY`].
     pub(in crate::throttle) fn was_paused(&self, now: Now, scoping: &Scoping) -> bool {
         let mut scopes = scoping.scopes().iter().filter_map(|scope| self.find(scope.name()));
         let since = now.ledger.saturating_sub(RETURN_DELAY);
         scopes.any(|(_, mirror)| mirror.limiter().paused_until(since).is_some())
     }
 
-    /// Checks the scopes of a request, which must be in memory. Their limits apply to no other
-    /// request before [`Lanes::declare`].
+    /// Checks the scopes of a request, which must be in memory. The limits that the request states
+    /// are provisional, and apply to no other request before [`Lanes::declare`].
     pub(in crate::throttle) fn admit<T>(
         &mut self,
         now: Now,
@@ -44,7 +45,7 @@ impl Lanes {
             if let Some(account) =
                 self.accounts.find(scope.name()).and_then(|id| self.accounts.get_mut(id))
             {
-                // This can't fail: `admit` has made room for these limits.
+                // Declaring cannot fail, because `admit` has added the same limits provisionally.
                 account.mirror.declare_limits(scope.limits(), now.ledger).ok();
             }
         }

@@ -1,4 +1,7 @@
-//! What is ahead of a request in one of its accounts, for estimates.
+//! Counts the load that is served before a request in one account, for wait estimates.
+//!
+//! An exact count would visit every request. To bound the work, the count uses running sums,
+//! samples the other tenants, and interpolates within a long backlog.
 
 use super::super::forecast::Wish;
 use super::super::load::{Load, Loads};
@@ -10,7 +13,8 @@ use super::{Lanes, MAX_WORK_PER_STEP};
 use crate::cost::Cost;
 use crate::queue::QueuePosition;
 
-/// The most tenants or lanes that an estimate visits. It takes the others to be alike.
+/// The most tenants, or lanes of one scope set, that an estimate visits. The load of further
+/// tenants is extrapolated from the sample.
 const MAX_SAMPLED: usize = 32;
 
 /// Which requests an estimate counts.
@@ -20,7 +24,7 @@ pub(in crate::throttle) enum Counting {
     Certain,
     /// The waiters that are likely to be served first.
     Present,
-    /// These, and the holders of tickets.
+    /// The waiters and the ticket holders that are likely to be served first.
     All,
 }
 
@@ -31,13 +35,15 @@ impl Counting {
 }
 
 impl Lanes {
-    /// The scope that blocks the lane of a request, if one does.
+    /// The scope that blocks the lane of a request, if any.
     pub(in crate::throttle) fn blocking_scope(&self, wish: Wish<'_>) -> Option<AccountId> {
         let (_, lane) = self.lane_of(wish, self.requests.tenants().find(wish.scoping))?;
         lane.accounts.get(lane.blocked_at?).map(|blocking| blocking.account)
     }
 
-    /// The requests that come before one with this cost in an account.
+    /// The load that is served before a request in one account, where the request costs `cost`. The
+    /// load consists of more urgent requests, the tenant's earlier requests, and the fair share of
+    /// the other tenants.
     pub(in crate::throttle) fn ahead(
         &self,
         account: AccountId,
@@ -81,7 +87,8 @@ impl Lanes {
         self.requests.find_lane(LaneKey { scope_set, niceness: wish.niceness, tenant: tenant? })
     }
 
-    /// Only requests whose scopes are all among its own can't be blocked by another scope.
+    /// A lower bound of the load before a request. Only lanes whose scopes are a subset of the
+    /// request's scopes count, because any other lane could be blocked elsewhere and be overtaken.
     fn certainly_ahead(&self, account: AccountId, wish: Wish<'_>, own: Option<&Lane>) -> Loads {
         let (scope_set, _) = scope_set_of(&self.accounts, wish.scoping);
         let subset = |chosen: usize| {
@@ -111,8 +118,11 @@ impl Lanes {
         urgent.filter_map(load_of).chain(of_own).collect()
     }
 
-    /// The earlier requests of the same tenant and niceness. They are counted from both ends,
-    /// because most requests are near one. Those in between are taken to be evenly spread.
+    /// The earlier requests of the same tenant and niceness.
+    ///
+    /// Most requests are near one end of the tenant's backlog, so the earlier and the later
+    /// requests are counted in parallel until one side ends. If both sides are long, the result is
+    /// interpolated as if the queue positions were evenly spread.
     fn of_own_tenant(
         &self,
         account: AccountId,

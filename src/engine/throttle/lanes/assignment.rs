@@ -1,9 +1,10 @@
-//! Which requests get the slots that the ledger has charged to a connection and its scopes.
+//! Assigns the slots that the ledger has charged to a connection and its scopes.
 //!
-//! They go to the planned calls. If a request has left meanwhile, or one of a better rank has come,
-//! the calls are chosen again. A request whose scopes were not charged is passed over then, but its
-//! room is kept. If it held up the others instead, a steady flow of urgent requests would starve
-//! them in spite of room.
+//! The slots normally go to the planned calls. If a request has left during the commit, or a
+//! request with a better rank has arrived, the calls are planned again. The new plan skips a
+//! request whose scopes were not charged, but leaves capacity free for the skipped request.
+//! Stopping at such a request would be head-of-line blocking: a steady flow of urgent requests
+//! would starve the other requests in spite of free capacity.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -29,24 +30,25 @@ use crate::time::LedgerTime;
 /// The most charges whose scopes are remembered until their calls have started.
 const MAX_AWAITED: usize = 1024;
 
-/// The whole connection waits for the end of a refusal that is no longer than this. It means that
-/// the mirror's clock is ahead, which can recur in every window. If it closed the scope, a request
-/// would lose the room that it keeps in its other scopes each time.
+/// The longest refusal of a scope for which the whole connection waits.
+///
+/// Such a brief refusal means that the mirror's clock is ahead, which can recur in every window. If
+/// the refusal closed the scope, a request would lose its reservations in other scopes each time.
 const BRIEF_REFUSAL: Duration = Duration::from_millis(1);
 
-/// What the scopes of a charge add to its grants.
+/// What the scopes of a charge contribute to each grant: safety margins, leases and wanted reports.
 #[derive(Debug, Default)]
 pub(in crate::throttle) struct ScopeTerms {
-    /// The longest guard.
+    /// The longest guard time among the scopes.
     pub guard: Duration,
     /// Set if any scope has a use for reports of calls.
     pub times: Option<GuardTimes>,
     /// Whether any scope is more than lightly used.
     pub is_busy: bool,
-    /// Until when the charge counts in any of them.
+    /// Until when the charge counts in any scope.
     pub counts_until: LedgerTime,
     scopes: Vec<ScopeName>,
-    /// The lease in each scope that has charged places.
+    /// The lease time of each scope that has charged concurrency slots.
     leases: BTreeMap<ScopeName, Duration>,
     /// The scopes with a limit that follows its platform.
     following: BTreeSet<ScopeName>,
@@ -58,7 +60,8 @@ impl ScopeTerms {
         Scoping::scopes_of(scoping).iter().any(|scope| self.following.contains(scope.name()))
     }
 
-    /// The hold of a grant with these scopes. `own` are the places of the connection.
+    /// The terms of the hold (a leased semaphore permit) for a grant with the given scopes. `own`
+    /// has the concurrency slots of the connection itself.
     pub(in crate::throttle) fn hold_of(
         &self,
         own: Option<Places>,
@@ -70,15 +73,15 @@ impl ScopeTerms {
     }
 }
 
-/// The calls that can have these slots.
+/// The most that a charge can serve. Only concurrency slots bound the number of calls.
 fn capacity_of(cost: Cost, places: Option<Places>) -> Load {
     let count = places.and_then(|places| places.count.try_into().ok());
     Load { count: count.unwrap_or(usize::MAX), cost }
 }
 
 impl Lanes {
-    /// Applies the ledger's answer to the scopes of the proposal in flight. Call
-    /// [`Lanes::close_proposal`] when its slots are assigned.
+    /// Applies the ledger's verdict to the scopes of the proposal in flight. Call
+    /// [`Lanes::close_proposal`] after the slots are assigned.
     pub(in crate::throttle) fn verdict(&mut self, verdict: &Verdict, delivery: Duration) {
         let Verdict::Scoped(verdict) = verdict else {
             for ProposedScope { id, returns, starts, .. } in &mut self.proposed {
@@ -116,7 +119,7 @@ impl Lanes {
         }
     }
 
-    /// The margins of the scopes that the last verdict has charged.
+    /// Combines the terms of the scopes that the last verdict has charged.
     pub(in crate::throttle) fn scope_terms(&mut self, now: Now, charge: Charge) -> ScopeTerms {
         let mut scope_terms = ScopeTerms::default();
         for proposed in self.proposed.iter().filter(|proposed| proposed.slots != Cost::ZERO) {
@@ -147,8 +150,9 @@ impl Lanes {
         }
     }
 
-    /// Removes the waiters that get the slots, in order, and takes their part of the scopes' slots.
-    /// Their grants must get the next of these `numbers`.
+    /// Removes and returns the waiters that get the slots, and deducts each waiter's cost from the
+    /// slots of the scopes. The caller must number the grants in the same order from `numbers`,
+    /// because the mirrors record these numbers here.
     pub(in crate::throttle) fn recipients<T>(
         &mut self,
         step: &mut StepContext<'_, T>,
@@ -159,7 +163,7 @@ impl Lanes {
         let mut left = capacity_of(slots.cost, slots.places);
         let mut free: Vec<_> =
             self.proposed.iter().map(|it| capacity_of(it.slots, it.places)).collect();
-        // A proposal from before the first lane has no planned calls.
+        // A proposal that was sent before the connection switched to lanes has no planned calls.
         let must_replan =
             self.plan.is_outdated || self.plan.calls.is_empty() || step.queue.has_changes();
         if must_replan {
@@ -215,8 +219,9 @@ impl Lanes {
         recipients
     }
 
-    /// Takes the cost of a call from the free slots of its scopes, if all of them have enough that
-    /// were charged under its limits and class. A scope that has not gives none to later calls.
+    /// Deducts the cost of a call from the free slots of each scope, and returns true. Returns
+    /// false if a scope has too few slots that were charged under the call's limits and class. Such
+    /// a scope then serves no later call either, which keeps the order within the scope.
     fn take_from_scopes(&self, id: EntryId, free: &mut [Load]) -> bool {
         let Some((entry, lane)) = self.requests.get(id) else { return false };
         let scopes = || {
@@ -250,7 +255,7 @@ impl Lanes {
         true
     }
 
-    /// Counts a grant in its scopes.
+    /// Records a grant in each scope of the request: in the pace, the budgets and the slots left.
     fn charge_scopes(&mut self, now: Now, charge: Charge, id: EntryId, call: Granted) {
         let Some((entry, lane)) = self.requests.get(id) else { return };
         for (account_index, it) in lane.accounts.iter().enumerate() {
@@ -273,7 +278,8 @@ impl Lanes {
         }
     }
 
-    /// Gives the calls that are left their places and turns back, and clears the tabs.
+    /// Rolls back the calls that were not granted: each call returns to its lane, and the tenant
+    /// gets the turn back. Also clears the planned costs.
     fn end_plan(&mut self) {
         let plan = std::mem::take(&mut self.plan);
         for id in plan.calls.into_iter().rev() {
@@ -298,7 +304,7 @@ impl Lanes {
         }
     }
 
-    /// Returns the slots of the scopes that no request has got.
+    /// Ends the proposal in flight, and refunds the slots of scopes that were not granted.
     pub(in crate::throttle) fn close_proposal(&mut self, now: Now, charge: Option<Charge>) {
         self.end_plan();
         for ProposedScope { id, slots: cost, places, .. } in std::mem::take(&mut self.proposed) {

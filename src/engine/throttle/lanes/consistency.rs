@@ -4,7 +4,7 @@
 //! counts, sums and cached ranks from the entries, and each part of the state compares its own
 //! private fields. Work that is queued for a later step, such as a stale rank, is not an error.
 //!
-//! The check takes quadratic time in the worst case, so a running node never calls the check.
+//! The check takes quadratic time in the worst case, and is meant for tests only.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -152,8 +152,8 @@ mod tests {
     use crate::throttle::{Acquire, Now, Patience, Throttle, ThrottleConfig};
     use crate::time::{LedgerTime, Timestamp};
 
-    /// Three tenants send one request each to a scope with one slot. So one call is planned, and two
-    /// heads wait at a gate. `corrupt` gets one of the two heads.
+    /// Three tenants send one request each to a scope with one slot. So one call is planned, and
+    /// two heads wait at a gate. `corrupt` gets one of the two heads.
     fn check_after(corrupt: fn(&mut Lanes, EntryId)) {
         let now = Now { local: Timestamp::ZERO, ledger: LedgerTime::ZERO };
         let limit = |count| RateLimit::new(count, Duration::from_secs(60)).unwrap();

@@ -1,4 +1,4 @@
-//! What may hold a request back in one account, and whether it does.
+//! The constraints that can delay a request in one account, and the capacity check of each.
 
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use crate::time::LedgerTime;
 /// One condition that a request must meet in an account. In a scope, each can have a gate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Constraint {
-    /// A pause, or the ledger's answer that there is no room.
+    /// The account is paused, or the ledger has refused a charge for lack of capacity.
     Closed,
     Limit(RateLimit),
     /// The pace of this limit.
@@ -23,15 +23,16 @@ pub(super) enum Constraint {
     Budget(RateLimit),
 }
 
-/// What the calls of a proposal take of one account. Its mirror does not count them yet.
+/// The cost of the planned calls in one account, which the account's mirror does not count yet.
 #[derive(Debug, Default)]
 pub(super) struct PlannedCost {
     pub loads: Loads,
-    /// The limits and the class under which the calls are charged. `None` without calls.
+    /// The terms under which the calls are charged. `None` without calls.
     pub demand: Option<ChargeTerms>,
-    /// The position of a scope in the proposal.
+    /// The scope's index in the proposal. Unused for the connection.
     pub proposal_index: usize,
-    /// What the mirror counts already, while the calls of a verdict are chosen again.
+    /// The slots that a verdict has just charged, while the calls are planned again. The mirror
+    /// counts these slots already, so checks subtract the credit to avoid counting a call twice.
     pub credit: Load,
 }
 
@@ -44,7 +45,7 @@ pub(super) struct ChargeTerms {
 }
 
 impl Constraint {
-    /// The obstacles of an account, apart from its closure.
+    /// The constraints of an account, apart from [`Constraint::Closed`].
     pub(super) fn all_of(limiter: &Limiter) -> impl Iterator<Item = Self> {
         let (mut limits, mut pace, mut budget) = (limiter.limits(), None, None);
         std::iter::from_fn(move || {
@@ -57,7 +58,7 @@ impl Constraint {
         })
     }
 
-    /// Sorts obstacles by the time that their room takes to return, longest first.
+    /// The sort key for the global order of gates: the slowest renewal of capacity comes first.
     pub(super) fn order(self) -> (Reverse<Duration>, Self) {
         let time = match self {
             Self::Closed => Duration::MAX,
@@ -67,7 +68,7 @@ impl Constraint {
         (Reverse(time), self)
     }
 
-    /// The room that these requests take.
+    /// The capacity that `load` needs under this constraint, in calls, units or tokens.
     #[inline]
     pub(super) fn amount(&self, niceness: Niceness, load: Load) -> u64 {
         match self {
@@ -83,8 +84,8 @@ impl Constraint {
         loads.iter().map(|(niceness, load)| self.amount(niceness, load)).sum()
     }
 
-    /// Whether it lets a request with the amount `own` pass, behind the planned calls and the
-    /// amount `kept`. If not, returns when it may.
+    /// Checks whether a request that needs the amount `own` fits, after the planned calls and the
+    /// amount `reserved` for other contenders. If not, returns when the request may fit.
     pub(super) fn check(
         &self,
         mirror: &Mirror,
@@ -96,7 +97,8 @@ impl Constraint {
     ) -> Availability<LedgerTime> {
         let (limiter, planned) = (mirror.limiter(), self.amount_of_all(&planned_cost.loads));
         let at = match self {
-            // The ledger has charged the slots before it has closed the account.
+            // The credited slots remain usable, because the ledger charged them before the account
+            // closed.
             Self::Closed if planned_cost.credit.cost != Cost::ZERO => now,
             Self::Closed => {
                 limiter.paused_until(now).unwrap_or(now).max(mirror.not_before_for(niceness))
@@ -115,7 +117,8 @@ impl Constraint {
             }
             Self::Budget(limit) if limiter.limits().any(|of| of == *limit) => {
                 let credit = self.amount(niceness, planned_cost.credit);
-                // A gate checks only its last keeper. One without a cost answers for the others.
+                // A gate checks only the last reservation. If the last one costs nothing, check one
+                // unit of the earlier reservations instead.
                 let last = if own == 0 { reserved.min(1) } else { own };
                 let (reserved, own) = (reserved + own - last, last);
                 let claim = Claim { planned, kept: reserved, own, credit, niceness };

@@ -1,8 +1,12 @@
-//! The gates of scopes: for one obstacle, the heads that it keeps room for, and those that wait.
+//! Gates: the wait lists of the limits of scopes.
 //!
-//! The heads of one tenant are a group in order of arrival, with the keepers first. A grant changes
-//! the ranks of a whole group, so only the last keeper and the first waiter of each are sorted. All
-//! gates share the same ordered maps, and every change takes logarithmic time.
+//! The members of a gate are contenders, on two sides. The best-ranked members that fit together
+//! have reserved capacity, and the other members wait. This file stores the members, and `movement`
+//! decides when a member changes sides.
+//!
+//! The members of one tenant share form a group in order of arrival, with the reserved side first.
+//! A grant changes the ranks of a whole group, so only the group's [`Boundary`] is sorted by rank.
+//! All gates share the same ordered maps, and every change takes logarithmic time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,14 +30,14 @@ pub(super) enum Side {
     Waiting,
 }
 
-/// A head at a gate.
+/// A contender at a gate.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Member {
     pub share: ShareId,
     pub position: QueuePosition,
     pub id: EntryId,
     pub stride: VirtualTime,
-    /// The room that it needs.
+    /// The capacity that the contender needs, in the unit of the gate's constraint.
     pub amount: u64,
 }
 
@@ -59,23 +63,24 @@ pub(super) struct Boundary {
 pub(super) struct Gate {
     pub account: AccountId,
     pub constraint: Constraint,
-    /// The room of its keepers.
+    /// The total capacity that is reserved for members.
     pub reserved: u64,
-    /// The number of keepers and waiters.
+    /// The number of members on both sides.
     pub members: usize,
-    /// The number of heads that have joined it. Some may wait at earlier gates.
+    /// The number of contenders with this gate on their path. A contender that still waits at an
+    /// earlier gate counts here, but is not a member yet.
     ref_count: usize,
     is_dirty: bool,
-    /// Its key in [`Gates::wakes`].
+    /// The gate's key in [`Gates::wakes`].
     wakes_at: Option<LedgerTime>,
 }
 
 /// The members of one gate that belong to the same tenant share.
 #[derive(Debug, Default)]
 struct Group {
-    /// The sum of the steps of its keepers.
+    /// The total stride of the members on the reserved side.
     reserved_strides: VirtualTime,
-    /// Its keys in [`Gates::ranks`]: the last keeper, and the first waiter.
+    /// The group's cached keys in [`Gates::ranks`].
     boundary: Boundary,
 }
 
@@ -83,15 +88,15 @@ struct Group {
 #[derive(Debug, Default)]
 pub(super) struct Gates {
     all: PagedSlab<Gate>,
-    /// With the step of each.
+    /// The members of all gates, each with the member's stride.
     members: BTreeMap<MemberKey, VirtualTime>,
     groups: BTreeMap<(GateId, ShareId), Group>,
     ranks: BTreeSet<(GateId, Side, Rank)>,
-    /// The groups whose ranks have changed.
+    /// The groups whose cached ranks are out of date.
     stale: Vec<(GateId, ShareId)>,
-    /// The gates whose keepers may not be the first heads that fit.
+    /// The work list of gates whose reservations may need to change. May name removed gates.
     dirty: Vec<GateId>,
-    /// When the first waiter of a gate may fit.
+    /// When the first waiting member of each gate may fit.
     wakes: BTreeSet<(LedgerTime, GateId)>,
 }
 
@@ -108,7 +113,7 @@ impl Boundary {
 }
 
 impl Gates {
-    /// See [`Lanes::shed`](super::Lanes::shed).
+    /// See [`Lanes::free_step`](super::Lanes::free_step).
     pub(super) fn free_step(&mut self) -> bool {
         free_map_step(&mut self.members)
             && free_map_step(&mut self.groups)
@@ -121,7 +126,7 @@ impl Gates {
         must_exist(self.all.get(id))
     }
 
-    /// The gate of an obstacle among those of its account.
+    /// Finds the gate of a constraint among the gates of one scope.
     pub(super) fn find(
         &self,
         scope_gates: &[GateId],
@@ -131,7 +136,7 @@ impl Gates {
         gates.into_iter().find(|(_, gate)| gate.constraint == *constraint)
     }
 
-    /// Counts a head that joins the gate of an obstacle. `among` are the gates of the account.
+    /// Adds a reference to the gate of a constraint, and creates the gate if necessary.
     pub(super) fn join(
         &mut self,
         account: AccountId,
@@ -156,7 +161,8 @@ impl Gates {
         id
     }
 
-    /// Counts a head that has left. If it was the last, removes the gate, and returns its account.
+    /// Drops a reference to a gate. The last reference removes the gate, and the returned scope
+    /// must then drop the gate's id.
     pub(super) fn leave(&mut self, id: GateId) -> Option<AccountId> {
         let gate = must_exist(self.all.get_mut(id))?;
         gate.ref_count -= 1;
@@ -164,7 +170,8 @@ impl Gates {
             return None;
         }
         self.wake_at(id, None);
-        // The next gate with this id may get the same ranks before these groups are sorted again.
+        // Remove the cached ranks now, because a new gate may reuse the id and get the same ranks
+        // before the next refresh.
         for (_, Group { boundary, .. }) in self.groups.extract_if((id, 0)..(id + 1, 0), |_, _| true)
         {
             for (side, rank) in boundary.sides() {
@@ -199,7 +206,7 @@ impl Gates {
         self.invalidate_rank(id, member.share);
     }
 
-    /// The heads of a group on one side, in order of arrival, with their steps.
+    /// The members of a group on one side, in order of arrival, with their strides.
     fn group(
         &self,
         gate: GateId,
@@ -211,13 +218,13 @@ impl Gates {
         self.members.range(first..=last)
     }
 
-    /// Whether a keeper of the same tenant has arrived after this head.
+    /// Whether a later arrival of the same tenant share has a reservation at the gate.
     pub(super) fn has_later_reservation(&self, id: GateId, member: Member) -> bool {
         let last = self.group(id, member.share, Side::Reserved).next_back();
         last.is_some_and(|(last, _)| (last.position, last.id) > (member.position, member.id))
     }
 
-    /// Whether a keeper of this share has arrived before `place`.
+    /// Whether a member of this share that arrived before `position` has a reservation at the gate.
     pub(super) fn has_earlier_reservation(
         &self,
         id: GateId,
@@ -229,7 +236,7 @@ impl Gates {
             .is_some_and(|(first, _)| first.position < position)
     }
 
-    /// Notes that the heads or the turn of a group have changed.
+    /// Marks a group's ranks as stale and the gate as dirty, after a change of members or turn.
     pub(super) fn invalidate_rank(&mut self, id: GateId, share: ShareId) {
         if self.stale.last() != Some(&(id, share)) {
             self.stale.push((id, share));
@@ -237,7 +244,7 @@ impl Gates {
         self.mark_dirty(id);
     }
 
-    /// Sorts the groups that have changed. [`Gates::ends`] needs this.
+    /// Recomputes the stale ranks. Call before [`Gates::boundary`].
     pub(super) fn refresh_ranks(&mut self, turns: &Turns) {
         while let Some(key @ (id, share)) = self.stale.pop() {
             let boundary = self.boundary_of_group(turns, id, share);
@@ -274,7 +281,7 @@ impl Gates {
         }
     }
 
-    /// The keeper of a gate that ranks last, and the waiter that ranks first.
+    /// The worst-ranked member with a reservation and the best-ranked waiting member of a gate.
     pub(super) fn boundary(&self, id: GateId) -> Boundary {
         let border = (id, Side::Waiting, Rank::BEST);
         let of_this_gate = |&(gate, _, rank): &(GateId, Side, Rank)| (gate == id).then_some(rank);
@@ -298,7 +305,7 @@ impl Gates {
         !self.dirty.is_empty()
     }
 
-    /// Removes a gate that is stirred, or whose time has come.
+    /// Returns the next gate to update: a dirty gate, or else a gate whose timer is due.
     pub(super) fn pop_due(&mut self, now: LedgerTime) -> Option<GateId> {
         let due = || self.wakes.first().filter(|(at, _)| *at <= now).map(|(_, id)| *id);
         let id = self.dirty.pop().or_else(due)?;
@@ -308,7 +315,7 @@ impl Gates {
         Some(id)
     }
 
-    /// Sets when the first waiter of a gate may fit, if time alone can let it.
+    /// Sets when the first waiting member of a gate may fit. `None` cancels the timer.
     pub(super) fn wake_at(&mut self, id: GateId, at: Option<LedgerTime>) {
         let Some(gate) = self.all.get_mut(id).filter(|gate| gate.wakes_at != at) else { return };
         if let Some(previous) = std::mem::replace(&mut gate.wakes_at, at) {

@@ -1,12 +1,12 @@
-//! The holders of tickets that are away, and when each of them is expected.
+//! The timers of ticket holders: deferred requests whose callers return later with a ticket.
 //!
 //! ```text
 //! deferred ──► away ──► expected ──► overdue ──► forgotten
 //!                        ▲ due
 //! ```
 //!
-//! A holder may return in any of these states. Its place is in its ticket, so it keeps that even if
-//! it is forgotten.
+//! Only an expected holder reserves capacity. A holder may return in any state. The ticket encodes
+//! the queue position, so even a forgotten holder keeps the position.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -26,18 +26,18 @@ use crate::time::LedgerTime;
 /// For how long an overdue holder keeps the turn of its tenant.
 const TURN_KEPT_FOR: Duration = Duration::from_secs(60);
 
-/// The most holders that keep room at the same time.
+/// The most holders that reserve capacity at the same time. The ready queue scans all of them.
 const MAX_EXPECTED: usize = 1024;
 
 /// When a deferred request is to come back.
 #[derive(Debug, Clone)]
 pub(in crate::throttle) struct Due {
     pub at: LedgerTime,
-    /// The time around this in which it keeps its room.
+    /// The interval around `at` in which the holder reserves capacity.
     pub expected: Range<LedgerTime>,
-    /// The account that takes longest.
+    /// The account with the longest estimated wait.
     pub account: AccountId,
-    /// The number of requests before it, waiting or away.
+    /// The number of requests ahead, waiting or deferred.
     pub ahead: usize,
 }
 
@@ -45,25 +45,26 @@ pub(in crate::throttle) struct Due {
 struct Holder {
     id: EntryId,
     expected: Range<LedgerTime>,
-    /// Its key in [`Holders::changes`].
+    /// When the holder changes state next. Also the key in [`Holders::timers`].
     changes_at: LedgerTime,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Holders {
-    /// Ledger time falls back when the leader changes, and this clock does not follow it. Other
-    /// owners order tickets by their times, so a later request must never get an earlier one.
+    /// A monotonic clock for the times in tickets, because ledger time can step back when the
+    /// leader changes. Other owners order tickets by time, so a later request must never get an
+    /// earlier time.
     clock: Option<LedgerClock>,
     by_position: BTreeMap<QueuePosition, Holder>,
-    /// When each gets its next state.
+    /// When each holder changes state next.
     timers: BTreeSet<(LedgerTime, QueuePosition)>,
     expected: BTreeSet<EntryId>,
-    /// Whether the limits of a scope have changed since they have joined their gates.
+    /// Whether the limits of a scope have changed since the expected holders joined their gates.
     pub must_rejoin_gates: bool,
 }
 
 impl Holders {
-    /// See [`Lanes::shed`].
+    /// See [`Lanes::free_step`].
     pub(super) fn free_step(&mut self) -> bool {
         free_map_step(&mut self.by_position) && free_set_step(&mut self.timers)
     }
@@ -102,17 +103,17 @@ impl Holders {
 }
 
 impl Lanes {
-    /// The number of holders that are known.
+    /// The number of ticket holders that are not forgotten yet.
     pub(in crate::throttle) fn deferred(&self) -> usize {
         self.holders.by_position.len()
     }
 
-    /// Whether a request was deferred, even if it has come back since.
+    /// Whether any request was ever deferred, even if the request has returned since.
     pub(in crate::throttle) const fn has_deferred(&self) -> bool {
         self.holders.clock.is_some()
     }
 
-    /// When the holder with this place keeps its room.
+    /// The interval in which the holder with this queue position reserves capacity.
     pub(in crate::throttle) fn expected(
         &self,
         position: QueuePosition,
@@ -120,7 +121,8 @@ impl Lanes {
         self.holders.by_position.get(&position).map(|holder| holder.expected.clone())
     }
 
-    /// Issues the ticket of a waiter that leaves the queue next, and keeps it in its lane.
+    /// Issues a ticket for a waiter that is about to leave the queue. The request stays in the lane
+    /// as a ticket holder.
     pub(in crate::throttle) fn defer<T>(
         &mut self,
         now: Now,
@@ -151,7 +153,7 @@ impl Lanes {
         Ticket { connection: 0, ahead, owner_generation, arrival, since, due }
     }
 
-    /// Forgets up to `count` holders, those that are due last.
+    /// Forgets up to `count` holders, beginning with the holder whose timer is due last.
     pub(in crate::throttle) fn forget_last(&mut self, now: Now, count: usize) {
         for _ in 0..count {
             let Some(&(_, position)) = self.holders.timers.last() else { break };
@@ -166,7 +168,7 @@ impl Lanes {
         }
     }
 
-    /// Ceases to keep room for a holder, and to count it.
+    /// Releases the reservations of a holder, and removes the holder from estimates.
     pub(super) fn mark_holder_overdue(&mut self, id: EntryId) {
         if self.holders.expected.remove(&id) {
             self.stop_contending(id);
@@ -174,7 +176,7 @@ impl Lanes {
         self.requests.mark_overdue(id);
     }
 
-    /// Gives one holder its next state, if the time has come. Returns whether it has.
+    /// Moves one holder whose timer is due to the next state. Returns whether a timer was due.
     pub(super) fn advance_holder(&mut self, now: Now) -> bool {
         if std::mem::take(&mut self.holders.must_rejoin_gates) {
             for id in self.holders.expected.clone() {

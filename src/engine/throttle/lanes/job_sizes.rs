@@ -1,28 +1,31 @@
-//! What the recent jobs of a connection have really taken, for the estimates of deferred ones.
+//! A decaying average of the size of a connection's recent jobs, for the wait estimates of deferred
+//! jobs.
 //!
-//! A ticket stands for one call with estimated tokens, but its job may make ten calls that use a
-//! tenth of them. Promises: without later calls of jobs and refunds, it changes no estimate. It
-//! errs towards too little, because a holder that is early looks again, and one that is late wastes
-//! room.
+//! A ticket stands for one call with estimated tokens, but the job may make ten calls that each use
+//! a tenth of the estimate.
+//!
+//! Promises: estimates do not change unless jobs make later calls or refund tokens. The correction
+//! prefers to underestimate, because an early ticket holder only polls again, while a late ticket
+//! holder wastes capacity.
 
 use super::super::load::{Load, Loads};
 use crate::cost::{Cost, Dimension};
 use crate::terms::{JobCall, Terms};
 
-/// All sums are halved when this many calls are counted, so that they follow a change.
+/// All sums are halved when this many calls are counted, so that old jobs decay exponentially.
 const MAX_CALLS: u64 = 1024;
 
-/// One endless job says little about those behind it.
+/// Caps the average, because one endless job predicts little about the following jobs.
 const MAX_CALLS_PER_JOB: u64 = 32;
 
 const TOKENS: [Dimension; 3] = [Dimension::Tokens, Dimension::InputTokens, Dimension::OutputTokens];
 
 #[derive(Debug, Default)]
 pub(in crate::throttle) struct JobSizes {
-    /// The granted calls, and those of them that were not the first of their job.
+    /// The granted calls of jobs. `later_calls` leaves out the first call of each job.
     calls: u64,
     later_calls: u64,
-    /// What these calls have stated, and what they have given back of it.
+    /// The total cost that the calls have stated. `refunded` is the part that was given back.
     stated: Cost,
     refunded: Cost,
 }
@@ -46,14 +49,15 @@ impl JobSizes {
         self.refunded = (self.refunded + refunded).min(self.stated);
     }
 
-    /// The calls that the jobs of these requests are likely to make at least.
+    /// A low estimate of all calls that the jobs behind `requests` will make.
     pub(in crate::throttle) fn calls_of(&self, requests: &Loads) -> Loads {
         requests.iter().map(|(niceness, load)| (niceness, self.at_least(load))).collect()
     }
 
     fn at_least(&self, Load { count, cost }: Load) -> Load {
         let jobs = count as u64;
-        // Sizes vary, so the fewer jobs there are, the less their mean says.
+        // Job sizes vary, so the average is less reliable for few jobs. Of n jobs, 2√n count as one
+        // call each.
         let typical = jobs.saturating_sub(2 * jobs.isqrt());
         let begun = (self.calls - self.later_calls).max(self.calls / MAX_CALLS_PER_JOB);
         let calls = jobs + scale(typical, self.later_calls * 9, begun * 10);

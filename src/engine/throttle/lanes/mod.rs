@@ -1,32 +1,75 @@
-//! Whose turn it is at a connection whose requests have scopes, tenants or tickets, take places,
-//! or follow a budget.
+//! The fair-queuing scheduler of one connection.
+//!
+//! The plain queue serves requests by priority and then by arrival. With scopes, this order causes
+//! head-of-line blocking: a request whose scope is full would delay the requests of all other
+//! scopes. A connection therefore switches to this scheduler when requests have scopes, tenants or
+//! tickets, or when a limit counts concurrent calls or follows a platform's budget. The queue still
+//! stores the waiters, and [`Lanes`] keeps a second order by reading the queue's change log.
+//!
+//! # Terms
+//!
+//! - An **account** is a set of limits with their usage: the connection itself, or one scope. A
+//!   request needs capacity in all of its accounts at the same time. The replicated ledger has the
+//!   true usage, and the scheduler decides by a local copy, the account's **mirror**.
+//! - A **lane** is a fair-queuing flow: the requests with the same niceness (priority), tenant and
+//!   scopes, in order of arrival. The oldest waiting request is the lane's **head**.
+//! - A **contender** is a request that competes for capacity: a head, or a ticket holder that is
+//!   expected back.
+//! - The **rank** orders the contenders of one account: by niceness, then by the tenant's **turn**
+//!   (the start tag of start-time fair queuing), then by arrival.
+//! - A **gate** is the wait list of one limit of one scope. A pause, a pace and a followed budget
+//!   have gates too. A gate **reserves** capacity for the best-ranked contenders that fit together.
+//!   Such a reservation is local bookkeeping, and is unrelated to the reserve of a limit's
+//!   headroom.
+//! - The **ready queue** has the contenders that no gate blocks.
+//!
+//! # The path of a request
 //!
 //! ```text
-//! queue ──► lane ──► its head ──► gates that it has joined ──► front ──► proposal ──► grant
-//!                                      ▲                         │
-//!                                      └── a scope has no room ──┘
+//! queue ──► lane ──► head ──► joined gates ──► ready queue ──► plan ──► ledger ──► grant
+//!                                  ▲                │
+//!                                  └────────────────┘ a scope blocks the head
 //! ```
 //!
-//! Requests with the same niceness, tenant and scopes form a lane, and only its head competes. In
-//! each account, heads rank by niceness, by the turns of their tenants, and by arrival. The first
-//! head at the front is granted if all of its accounts have room. If a limit of a scope is in its
-//! way, it joins the gate of that limit, and the next head is first.
+//! 1. A new head has joined no gate, and enters the ready queue directly.
+//! 2. The planner examines the first ready head. If a limit of a scope is full, or other contenders
+//!    are at the limit's gate, the head joins the gate and the planner examines the next head.
+//! 3. When all joined gates have reserved capacity for the head, the head is ready again. The
+//!    reservations keep later requests from starving a head that needs several scopes. A contender
+//!    with a better rank can preempt a reservation.
+//! 4. A head that fits all of its accounts becomes a call of the **plan**, and the next request of
+//!    the lane becomes the head. Planning ends when the connection itself is full.
+//! 5. The plan goes to the ledger as one proposal, and only one proposal is in flight. The ledger's
+//!    verdict reports the charged slots, which are then granted.
 //!
-//! A gate keeps room for as many heads as fit, by rank. A head passes its gates from the longest
-//! window to the shortest, and a pause comes before all. So it never keeps room while it waits for
-//! longer than that room takes to return, and no heads wait for each other in a circle.
+//! Reserving at one gate while waiting at another could deadlock. As in lock ordering, all
+//! contenders pass their gates in one global order: pauses first, then from the longest window to
+//! the shortest. This order also keeps a contender from reserving quickly renewed capacity during a
+//! wait for a slower limit.
 //!
-//! The holder of a ticket stays in its lane while it is away. Around the time when it is due, it
-//! competes like a head, but only keeps its room.
+//! A deferred request leaves the queue with a ticket, but stays in its lane. Around the due time,
+//! the ticket holder contends and reserves capacity, but gets no grant until the caller returns.
 //!
-//! Promises: a request that fits is granted unless one of a better rank needs that room. The result
-//! does not depend on the order in which gates are updated, and `tests/limits/progress` specifies
-//! it. One step does a bounded amount of work, and demands no slot while heads are left to move.
+//! # Promises
 //!
-//! The state: `members` has the requests and lanes, `turns` the ranks, `accounts` the scopes,
-//! `gates` and `front` the heads, and `holders` the times of tickets. The steps: `admission` checks
-//! new requests, `passage` moves heads, `proposal` demands slots, `assignment` hands them out, and
-//! `ahead` and `job_sizes` count for estimates.
+//! - A request that fits is granted, unless a request with a better rank needs the same capacity.
+//! - The result does not depend on the order in which gates are updated. `tests/limits/progress`
+//!   specifies the result.
+//! - One **step**, which is one call from the throttle, does bounded work. An event only marks
+//!   gates as dirty, and a step makes a limited number of **moves**: one change of the queue, of a
+//!   ticket holder or of a gate each. No call is planned while moves are pending.
+//!
+//! # Files
+//!
+//! | file | content |
+//! |---|---|
+//! | `requests`, `tenants`, `holders` | the requests and lanes, the tenants, the ticket timers |
+//! | `accounts`, `constraint` | the scopes in memory, and the capacity check of one limit |
+//! | `turns` | virtual time and ranks |
+//! | `gates`, `ready`, `movement` | where contenders wait, and how contenders move |
+//! | `admission`, `proposal`, `assignment` | checking new requests, planning, granting |
+//! | `ahead`, `job_sizes` | the input of wait estimates |
+//! | `consistency` | the check that all indexes agree, for tests |
 
 mod accounts;
 mod admission;
@@ -71,7 +114,8 @@ use crate::rate::Niceness;
 use crate::scope::{ScopeName, Scoping};
 use crate::time::LedgerTime;
 
-/// The most moves of one step, and the most scopes that it checks.
+/// The most moves that one step makes, and the most scopes or requests that one step visits. The
+/// bound keeps a busy connection from stalling the other connections of the shard.
 const MAX_WORK_PER_STEP: usize = 1024;
 
 /// The most moves while one plan is made. Each planned call may cause several moves at gates.
@@ -86,22 +130,23 @@ pub(super) struct Lanes {
     ready: ReadyQueue,
     holders: Holders,
     job_sizes: JobSizes,
-    /// What the next proposal, or the one in flight, takes of the connection itself.
+    /// The cost of the plan at the connection itself. Each scope has a planned cost too.
     planned: PlannedCost,
     plan: Plan,
-    /// The scopes of the proposal in flight, in its order.
+    /// The scopes of the proposal in flight, in the same order as in the proposal.
     proposed: Vec<ProposedScope>,
-    /// The requests that leave unless the next proposal is for them. Some may have left already.
+    /// The requests that are refused or deferred unless the next proposal includes them. The list
+    /// may still name requests that have left the queue.
     non_waiting: Vec<RequestId>,
-    /// The scopes of the charges whose starts are awaited, in the order of their stamps.
+    /// The charges whose calls have not all started, sorted by stamp.
     awaited: VecDeque<AwaitedCharge>,
-    /// Changed policies, and the scope from which on they are still to be applied.
+    /// The policy change that has not reached all scopes yet.
     sweep: Option<PolicySweep>,
-    /// When the connection may have room for the first head.
+    /// When the connection may have capacity for the first ready head.
     capacity_at: Option<LedgerTime>,
-    /// The end of a brief refusal by the ledger. No calls are planned before it.
+    /// The end of a brief refusal by the ledger. No calls are planned before this time.
     refused_until: LedgerTime,
-    /// Whether the last step has left heads to move.
+    /// Whether the last step reached the work limit before all moves were made.
     has_pending_moves: bool,
     /// When a request last had scopes or a tenant.
     used_at: LedgerTime,
@@ -123,9 +168,10 @@ struct PolicySweep {
     next: AccountId,
 }
 
-/// What one step needs of the connection itself.
+/// The state of the connection that the lanes borrow for one step.
 pub(super) struct StepContext<'a, T> {
     pub now: Now,
+    /// The slowest recent delivery of a grant to a caller.
     pub slowest: Duration,
     pub queue: &'a mut Queue<T>,
     pub mirror: &'a mut Mirror,
@@ -146,13 +192,13 @@ impl Lanes {
         &mut self.job_sizes
     }
 
-    /// A scope that is in memory, with its mirror.
+    /// Returns the id and the mirror of a scope, if the scope is in memory.
     pub(super) fn find(&self, name: &ScopeName) -> Option<(AccountId, &Mirror)> {
         let id = self.accounts.find(name)?;
         Some((id, &self.accounts.get(id)?.mirror))
     }
 
-    /// The stamp at which a scope was copied from the ledger. `None` if it is not in memory.
+    /// The stamp at which a scope was copied from the ledger. `None` if the scope is not in memory.
     pub(super) fn copied_at(&self, name: &ScopeName) -> Option<LedgerTime> {
         self.accounts.get(self.accounts.find(name)?).map(|account| account.copied_at)
     }
@@ -162,7 +208,7 @@ impl Lanes {
         self.accounts.insert(now.ledger, name, mirror, at);
     }
 
-    /// Changes the mirror of a scope, if it is in memory.
+    /// Changes the mirror of a scope, if the scope is in memory.
     pub(super) fn update_mirror(&mut self, name: &ScopeName, change: impl FnOnce(&mut Mirror)) {
         if let Some(id) = self.accounts.find(name) {
             self.accounts.update_mirror(id, change);
@@ -170,7 +216,7 @@ impl Lanes {
         }
     }
 
-    /// Updates the gates of a scope with the next step, because its room may have changed.
+    /// Schedules an update of all gates of a scope whose capacity may have changed.
     fn mark_dirty(&mut self, id: AccountId) {
         let Some(account) = self.accounts.get(id) else { return };
         for gate in &account.gates {
@@ -183,7 +229,7 @@ impl Lanes {
         self.sweep = Some(PolicySweep { key: key.clone(), policies: policies.clone(), next: 0 });
     }
 
-    /// Takes back what a request was charged in its scopes.
+    /// Refunds an unused grant in each scope of the request.
     pub(super) fn give_back(
         &mut self,
         now: Now,
@@ -218,7 +264,8 @@ impl Lanes {
         self.accounts.reporting().flat_map(|it| it.returns.iter().map(|slot| (&it.name, slot)))
     }
 
-    /// Counts a charge from the last start of its calls, in all of its scopes.
+    /// Records when the calls of one charge started, in every scope of the charge. The charge then
+    /// counts from the last start.
     pub(super) fn started(&mut self, starts: &[ChargeStart]) {
         let Some(start) = starts.first() else { return };
         let index = self.awaited.binary_search_by_key(&start.charge.stamp, |it| it.charge.stamp);
@@ -234,14 +281,16 @@ impl Lanes {
         }
     }
 
-    /// The limiter of a scope and the waiters that it blocks at each niceness, if it is in memory.
+    /// The limiter of a scope in memory, and the number of waiters that the scope blocks at each
+    /// niceness.
     pub(super) fn scope(&self, name: &ScopeName) -> Option<(&Limiter, Vec<(Niceness, usize)>)> {
         let (id, mirror) = self.find(name)?;
         let levels = self.requests.turns().levels(id).map(|(of, level)| (of, level.blocked));
         Some((mirror.limiter(), levels.filter(|(_, count)| *count > 0).collect()))
     }
 
-    /// The scopes that block requests, with their number, most first.
+    /// The scopes that block waiters, each with the number of blocked waiters, highest number
+    /// first.
     pub(super) fn blocking(&self) -> impl Iterator<Item = (&ScopeName, &Limiter, usize)> {
         self.requests.turns().most_blocking().filter_map(|(id, waiting)| {
             self.accounts.get(id).map(|it| (&it.name, it.mirror.limiter(), waiting))
@@ -253,7 +302,7 @@ impl Lanes {
         self.requests.tenants().keys_with_waiters()
     }
 
-    /// Applies changed policies to the next scopes.
+    /// Applies changed policies to the next batch of scopes.
     pub(super) fn sweep_policies(&mut self, now: Now) {
         let Some(PolicySweep { next: first, .. }) = self.sweep else { return };
         let end = self.accounts.capacity().min(first + MAX_WORK_PER_STEP);
@@ -282,9 +331,9 @@ impl Lanes {
         }
     }
 
-    /// Does a step of forgetting the scopes that are no longer in use.
+    /// Evicts one batch of the scopes that are no longer in use.
     pub(super) fn evict_unused_scopes(&mut self, now: Now) {
-        // Waiters that are not followed yet do not count as users of their scopes.
+        // While moves are pending, a new waiter may need a scope that no lane refers to yet.
         for _ in 0..MAX_WORK_PER_STEP {
             if self.has_pending_moves || !self.accounts.evict_next(now.ledger) {
                 break;
@@ -292,7 +341,8 @@ impl Lanes {
         }
     }
 
-    /// When there is work without an event. Scopes report only while no proposal is in flight.
+    /// When the next step is due if no event arrives. The reports of scopes count as work only if
+    /// `may_propose` is true, because reports travel in proposals.
     pub(super) fn next_wake(&self, now: Now, may_propose: bool) -> Option<LedgerTime> {
         let has_reports = may_propose && self.accounts.has_reports();
         if self.has_pending_moves || self.gates.has_dirty() || self.sweep.is_some() || has_reports {
@@ -308,7 +358,8 @@ impl Lanes {
         timers.into_iter().chain([capacity_at, unused_at]).flatten().min()
     }
 
-    /// Frees a part of the memory, after which this is of no use. Returns whether little is left.
+    /// Frees one batch of entries. Returns true when the rest is cheap to drop. Do not use the
+    /// lanes afterwards.
     pub(super) fn free_step(&mut self) -> bool {
         self.requests.free_step()
             && self.gates.free_step()
@@ -317,7 +368,7 @@ impl Lanes {
             && self.accounts.free_step()
     }
 
-    /// Whether nothing is lost if this is dropped while no request waits.
+    /// Whether the lanes can be dropped without losing state, provided that the queue is empty.
     pub(super) fn is_unused(&self, now: Now) -> bool {
         self.accounts.len() == 0 && self.deferred() == 0 && self.used_at + UNUSED_FOR <= now.ledger
     }

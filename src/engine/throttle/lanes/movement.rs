@@ -1,4 +1,8 @@
-//! The way of a head through the gates that it has joined, to the front.
+//! Moves contenders from their lanes through the joined gates to the ready queue.
+//!
+//! Settling is a work-list algorithm. Each move applies one change of the queue, fires one ticket
+//! timer or updates one dirty gate. A move may mark further gates as dirty, and the moves continue
+//! until a fixed point or the work limit of the step.
 
 use super::super::load::Load;
 use super::super::{Effect, Now, Refusal};
@@ -20,13 +24,13 @@ pub(super) struct ScopeConstraint {
 }
 
 impl Lanes {
-    /// Does the work that needs no proposal. If some is left, the next step continues.
+    /// Makes the pending moves without planning calls. The next step continues any remaining work.
     pub(in crate::throttle) fn settle<T>(&mut self, step: &mut StepContext<'_, T>) {
         self.settle_within(&mut { MAX_WORK_PER_STEP }, step);
     }
 
-    /// Follows the changes of the queue and of the holders, and updates the gates, with what is left
-    /// of the moves of this step. Returns whether all of that is done.
+    /// Makes at most `moves_left` moves, and refreshes the ranks. Returns true if no move is
+    /// pending.
     pub(super) fn settle_within<T>(
         &mut self,
         moves_left: &mut usize,
@@ -51,7 +55,7 @@ impl Lanes {
         !self.has_pending_moves
     }
 
-    /// Follows some changes of the queue, so that an estimate counts the right waiters.
+    /// Applies one batch of the queue's changes, so that an estimate counts the right waiters.
     pub(in crate::throttle) fn sync_queue<T>(&mut self, now: Now, queue: &mut Queue<T>) {
         for _ in 0..MAX_WORK_PER_STEP {
             let Some(index) = queue.pop_change() else { break };
@@ -59,8 +63,9 @@ impl Lanes {
         }
     }
 
-    /// Replaces the request at an index by the waiter that is there now. Returns whether there was
-    /// either. The new one comes first, so that their tenant keeps its turn.
+    /// Replaces the entry for a queue index by the waiter that has the index now. Returns whether
+    /// an entry was added or removed. The new entry is added first, so that a tenant of both
+    /// requests keeps its turn.
     fn sync_queue_index<T>(&mut self, now: Now, index: SlabIndex, queue: &Queue<T>) -> bool {
         let (previous, waiter) = (self.requests.at_queue_index(index), queue.waiter(index));
         if let Some(waiter) = waiter {
@@ -96,7 +101,7 @@ impl Lanes {
         previous.is_some() || waiter.is_some()
     }
 
-    /// Adds a request to the waiting ones of its lane.
+    /// Adds a request to the lane's list of waiters.
     pub(super) fn enqueue(&mut self, id: EntryId) {
         let Some((entry, lane, _)) = self.requests.get_mut(id) else { return };
         lane.waiting.insert(entry.position, id, entry.cost_at(lane.connection_index()));
@@ -104,7 +109,7 @@ impl Lanes {
         self.update_head(lane);
     }
 
-    /// Removes a request from the waiting ones of its lane.
+    /// Removes a request from the lane's list of waiters.
     pub(super) fn dequeue(&mut self, id: EntryId) {
         let Some((entry, lane, _)) = self.requests.get_mut(id) else { return };
         let cost = entry.cost_at(lane.connection_index());
@@ -118,7 +123,7 @@ impl Lanes {
         self.update_head(lane);
     }
 
-    /// Lets the first waiter of a lane compete, instead of the former head.
+    /// Makes the first waiter of a lane the head, in place of the previous head.
     fn update_head(&mut self, id: LaneId) {
         let Some(lane) = self.requests.lane_mut(id) else { return };
         let first = lane.waiting.first();
@@ -133,8 +138,8 @@ impl Lanes {
         }
     }
 
-    /// Lets a holder compete. It joins all gates of its scopes, because it is never first at the
-    /// front.
+    /// Makes a ticket holder a contender. The holder joins all gates of its scopes immediately,
+    /// because the planner, which sends heads to gates on demand, never examines a holder.
     pub(super) fn expect_holder(&mut self, now: Now, id: EntryId) {
         let Some((entry, lane, _)) = self.requests.get_mut(id) else { return };
         entry.state = State::Expected;
@@ -155,7 +160,8 @@ impl Lanes {
         self.join_gates(id, all);
     }
 
-    /// Adds the gates of these obstacles to the path of a head.
+    /// Adds gates to the path of a contender. The contender releases all reservations and starts
+    /// again at the first gate, because a new gate may come before a passed gate.
     pub(super) fn join_gates(
         &mut self,
         id: EntryId,
@@ -184,7 +190,7 @@ impl Lanes {
         self.advance(id);
     }
 
-    /// Ends the competition of a head.
+    /// Removes a contender from all gates and from the ready queue.
     pub(super) fn stop_contending(&mut self, id: EntryId) {
         self.withdraw(id, 0);
         let Some((entry, ..)) = self.requests.get_mut(id) else { return };
@@ -195,7 +201,8 @@ impl Lanes {
         }
     }
 
-    /// A head as the gate at this position of its path sees it. `None` at the front.
+    /// The gate at an index of a contender's path, and the contender as a member of this gate.
+    /// `None` beyond the last gate.
     pub(super) fn member_at(&self, id: EntryId, path_index: usize) -> Option<(GateId, Member)> {
         let (entry, lane) = self.requests.get(id)?;
         let &JoinedGate { gate, account_index } = entry.path.get(path_index)?;
@@ -205,7 +212,8 @@ impl Lanes {
         Some((gate, Member { share, position: entry.position, id, stride, amount }))
     }
 
-    /// Takes a head from where it waits, and frees its room from this position of its path on.
+    /// Takes a contender out of the current wait list, and releases the reservations from the path
+    /// index `from` onwards.
     fn withdraw(&mut self, id: EntryId, from: usize) {
         let Some((entry, lane, _)) = self.requests.get_mut(id) else { return };
         let passed = std::mem::replace(&mut entry.passed, from);
@@ -221,11 +229,13 @@ impl Lanes {
         }
     }
 
-    /// Lets a head that waits nowhere wait at its next gate, or at the front.
+    /// Puts a contender that is in no wait list into the next gate, or into the ready queue.
     fn advance(&mut self, id: EntryId) {
         let Some(mut passed) = self.requests.get(id).map(|(entry, _)| entry.passed) else { return };
         while let Some((gate, member)) = self.member_at(id, passed) {
-            // The keepers of a group come first. If there is no room, the last of them gives way.
+            // The reserved side of a group must come first in order of arrival. So an earlier
+            // arrival reserves unchecked, and the gate's update revokes the last reservation if
+            // capacity is short.
             if !self.gates.has_later_reservation(gate, member) {
                 self.gates.insert(gate, Side::Waiting, member);
                 break;
@@ -244,8 +254,8 @@ impl Lanes {
         }
     }
 
-    /// Makes one move towards the state in which a gate keeps room for the first heads that fit. A
-    /// move stirs the gate again.
+    /// Makes one move towards the state in which a gate has reserved capacity for exactly the
+    /// best-ranked members that fit. A move marks the gate as dirty again.
     fn update_gate<T>(&mut self, gate: GateId, step: &mut StepContext<'_, T>) {
         self.gates.wake_at(gate, None);
         self.gates.refresh_ranks(self.requests.turns());
@@ -260,7 +270,8 @@ impl Lanes {
         let at = match self.check_gate(gate, first.id, Side::Waiting, now) {
             Availability::Ready => return self.reserve(first.id),
             Availability::NotBefore(at) => Some(at).filter(|at| *at < LedgerTime::END),
-            // If there are keepers, one of them leaves first. Otherwise, a limit may lapse.
+            // The end of a reservation marks the gate as dirty. Without reservations, a timer is
+            // needed, because a limit may lapse.
             Availability::Never => last_reserved.is_none().then(|| now + RETRY_IF_IMPOSSIBLE),
         };
         if self.refuse_oversized(first.id, step) {
@@ -275,7 +286,7 @@ impl Lanes {
         }
     }
 
-    /// Whether a gate has room for its last keeper or its first waiter.
+    /// Checks whether a gate has capacity for the last reservation or for the first waiting member.
     fn check_gate(
         &mut self,
         gate: GateId,
@@ -315,7 +326,7 @@ impl Lanes {
         self.advance(id);
     }
 
-    /// Lets the last keeper of a gate wait there again.
+    /// Makes a contender wait at `gate` again, and releases the reservations at later gates too.
     fn revoke_reservation(&mut self, id: EntryId, gate: GateId) {
         let Some((entry, _)) = self.requests.get(id) else { return };
         if let Some(path_index) = must_exist(entry.path.iter().position(|it| it.gate == gate)) {
@@ -324,7 +335,8 @@ impl Lanes {
         }
     }
 
-    /// Refuses a head that costs more than a limit can ever hold. Returns whether it has done so.
+    /// Refuses a contender whose cost can never fit a limit, and returns true in this case. A
+    /// ticket holder cannot be answered, and becomes overdue instead.
     pub(super) fn refuse_oversized<T>(
         &mut self,
         id: EntryId,
@@ -340,7 +352,8 @@ impl Lanes {
                 None => (&mut *step.mirror, stated?),
             };
             let limit = mirror.exceeded_for(stated, cost, niceness)?;
-            // The ledger may have refused this very cost, which must not hold up the others.
+            // The ledger may have refused this very cost, and the refusal must not delay other
+            // requests.
             mirror.forget_refusal();
             Some(Refusal::CostOverLimit { cost, limit, scope: scope.map(|it| it.name().clone()) })
         });

@@ -1,4 +1,8 @@
-//! What to demand from the ledger: slots for the first heads, while all of their accounts have room.
+//! Plans the next calls, and builds the proposal that demands their slots from the ledger.
+//!
+//! Planning is greedy: the planner takes ready heads in order of rank while the connection has
+//! capacity, and sends a head that a scope blocks to a gate. The plan is speculative, so
+//! `assignment` rolls back the calls that get no slot.
 
 use std::time::Duration;
 
@@ -26,62 +30,64 @@ use crate::rate::Niceness;
 use crate::scope::MAX_SCOPES;
 use crate::time::LedgerTime;
 
-/// The most scopes of one proposal, which bounds its size in the log and the work of the ledger.
+/// The most scopes with calls in one proposal, and the most further scopes with reports. The limit
+/// bounds the size of the log entry and the work of the ledger.
 const MAX_SCOPES_PER_PROPOSAL: usize = 256;
 
 /// A scope of the proposal in flight.
 #[derive(Debug)]
 pub(super) struct ProposedScope {
     pub id: AccountId,
-    /// The limits and the class under which its slots are demanded.
+    /// The terms under which the scope's slots are demanded. `None` if the scope only reports.
     pub demand: Option<ChargeTerms>,
-    /// What must be proposed again if the ledger has applied nothing.
+    /// Kept with `starts` for the next proposal, in case the ledger applies nothing.
     pub returns: Vec<SlotReturn>,
     pub starts: Vec<ChargeStart>,
-    /// What the ledger has charged, and no request has got yet.
+    /// The slots that the ledger has charged and that are not granted yet.
     pub slots: Cost,
     pub places: Option<Places>,
 }
 
-/// The calls of a proposal. They have left the heads and used their turns, until the verdict.
+/// The calls of one proposal. Until the verdict, each call counts as served: the call no longer
+/// contends, and the tenant's turn has advanced.
 #[derive(Debug, Default)]
 pub(super) struct Plan {
     pub calls: Vec<EntryId>,
-    /// The scopes whose tabs have calls.
+    /// The scopes with a planned cost, in the order of the proposal.
     pub scopes: Vec<AccountId>,
-    /// Whether the calls may no longer be the first requests.
+    /// Whether the calls may no longer be the best-ranked requests.
     pub is_outdated: bool,
-    /// The highest niceness and the latest place of the calls.
+    /// The highest niceness among the calls.
     max_niceness: Option<Niceness>,
     /// The latest queue position among the calls.
     max_position: Option<QueuePosition>,
     /// The shortest delivery bound among the accounts of the calls. Zero means no bound.
     delivery: Duration,
-    /// Whether it has ended before a head that may have room.
+    /// Whether planning stopped although the next head may fit.
     is_truncated: bool,
 }
 
 /// Why the first head is not the next call.
 enum NotPlanned {
-    /// It has moved or left.
+    /// The head has joined a gate, changed rank, or left. Planning continues.
     Moved,
-    /// It needs a proposal of its own.
+    /// The head cannot share a proposal with the planned calls.
     NeedsNextProposal,
-    /// The connection has no room for it. `None` if only an event can make room.
+    /// The connection is full until this time. `None` if only an event can free capacity.
     NoCapacity(Option<LedgerTime>),
 }
 
-/// For each stop, the limits and the class of its tab with one more call.
+/// For each account of a lane, the terms of the charge if the lane's head joins the plan.
 type TermsPerAccount = [Option<ChargeTerms>; MAX_SCOPES + 1];
 
 impl Plan {
-    /// Notes a request that begins to wait.
+    /// Marks the plan as outdated if a new waiter may rank before a planned call.
     pub(super) fn on_enqueued(&mut self, niceness: Niceness, position: QueuePosition) {
         self.is_outdated |= self.max_niceness.is_some_and(|max| niceness < max)
             || self.max_position.is_some_and(|max| position < max);
     }
 
-    /// Notes a call whose request has left.
+    /// Removes a call whose request has left the queue.
     pub(super) fn remove_call(&mut self, id: EntryId) {
         self.calls.retain(|call| *call != id);
         self.is_outdated = true;
@@ -110,7 +116,7 @@ impl Lanes {
         Some(Demand { limits, delivery: self.plan.delivery, least, most, class })
     }
 
-    /// Adds the first head that has room to the plan.
+    /// Adds the best-ranked head that fits to the plan. Returns `None` when planning must stop.
     pub(super) fn plan_next_call<T>(
         &mut self,
         moves_left: &mut usize,
@@ -158,7 +164,7 @@ impl Lanes {
             return Err(NotPlanned::Moved);
         }
         match constraint {
-            // Its own limits may have room.
+            // The head may fit in a proposal without the limits that other calls have stated.
             Some(_) if has_extra_limits => return Err(NotPlanned::NeedsNextProposal),
             Some(_) if Fault::BlockedScopeHoldsUp.is_planted() => {
                 return Err(NotPlanned::NoCapacity(Some(now + RETRY_IF_IMPOSSIBLE)));
@@ -184,7 +190,8 @@ impl Lanes {
             let account = self.accounts.get_mut(lane_account.account);
             let own = (&mut *step.mirror, &self.planned);
             let (mirror, planned) = account.map_or(own, |it| (&mut it.mirror, &it.planned));
-            // The ledger checks all calls against the reserves that the least urgent must leave.
+            // The ledger checks all calls against the headroom that the least urgent call must
+            // leave.
             let raises_class = planned
                 .demand
                 .as_ref()
@@ -206,8 +213,9 @@ impl Lanes {
         Ok(terms)
     }
 
-    /// Applies the limits of a head and of the planned calls to its mirrors. Also returns whether
-    /// these are more than its own. `None` if the plan can't take it.
+    /// Merges the limits that a head states with the limits of the planned calls, and prepares the
+    /// mirrors for the result. Also returns whether the result has limits that the head did not
+    /// state. `None` if the plan is full or the limits cannot be merged.
     fn terms_with<T>(
         &mut self,
         id: EntryId,
@@ -249,8 +257,11 @@ impl Lanes {
         Some((terms, has_extra_limits))
     }
 
-    /// The obstacle whose gate a head must join, and its stop: a closure, or else the last one that
-    /// has no room for it or has other heads. So it waits for that one without keeping any room.
+    /// The constraint whose gate a head must join next, if any.
+    ///
+    /// A closed scope comes first. Otherwise the result is the last constraint in gate order that
+    /// is full or has other contenders. The head then waits there without reserving capacity at the
+    /// earlier gates that the head has not joined.
     fn blocking_constraint(&self, id: EntryId, now: LedgerTime) -> Option<ScopeConstraint> {
         let (entry, lane) = self.requests.get(id)?;
         let (mut closed, mut last) = (None, None);
@@ -285,8 +296,8 @@ impl Lanes {
         }))
     }
 
-    /// Lets a head join the gate of an obstacle. A pause of any other scope must free what it keeps
-    /// there, so it joins their closures too.
+    /// Sends a head to the gate of a constraint. The head also joins the `Closed` gates of all its
+    /// other scopes, so that a pause of any of them releases the head's reservations.
     fn wait_at_gate(&mut self, id: EntryId, found: ScopeConstraint) -> NotPlanned {
         let scopes = 0..self.requests.get(id).map_or(0, |(_, lane)| lane.connection_index());
         let closed_gates = scopes
@@ -297,9 +308,10 @@ impl Lanes {
         NotPlanned::Moved
     }
 
-    /// If the turn of a tenant has passed at the connection while its head waited for scopes, gives
-    /// it the lead that it has there. Otherwise all such tenants would be next, whatever their
-    /// weights. Returns whether its rank has changed.
+    /// Moves a tenant's turn at the connection forward if the turn has passed while the head waited
+    /// at gates. The tenant gets the largest lead that the tenant has in the scopes of these gates.
+    /// Otherwise all such tenants would be next, whatever their weights. Returns whether the rank
+    /// has changed.
     fn catch_up(&mut self, id: EntryId) -> bool {
         let Some((entry, lane, turns)) = self.requests.get_mut(id) else { return false };
         let is_limit =
@@ -314,7 +326,8 @@ impl Lanes {
         has_changed
     }
 
-    /// When the connection may have room for the first head. `None` if it has now.
+    /// When the connection may have capacity for the first head and for the ticket holders with
+    /// better ranks. `None` if the capacity is free now.
     fn connection_full_until(
         &self,
         first: Rank,
@@ -377,13 +390,13 @@ impl Lanes {
         self.dequeue(id);
     }
 
-    /// Notes a request that is deferred unless the next proposal is for it.
+    /// Registers a request that is deferred unless the next proposal includes the request.
     pub(in crate::throttle) fn add_non_waiting(&mut self, request: RequestId) {
         self.non_waiting.push(request);
     }
 
-    /// The requests that do not wait, and that the plan has no room for. If the plan was cut, those
-    /// that no scope blocks stay for the next one.
+    /// The non-waiting requests that are not in the plan, which the caller must refuse or defer. If
+    /// the plan was truncated, a request that no scope blocks stays for the next plan.
     pub(in crate::throttle) fn unserved<T>(&mut self, queue: &Queue<T>) -> Vec<RequestId> {
         if self.has_pending_moves {
             return Vec::new();
@@ -410,13 +423,13 @@ impl Lanes {
         self.non_waiting.iter().copied().filter(|request| !stays(request)).collect()
     }
 
-    /// Whether scopes have something to tell the ledger.
+    /// Whether any scope may have reports for the ledger.
     pub(in crate::throttle) fn has_reports(&self) -> bool {
         self.accounts.has_reports()
     }
 
-    /// Adds the scopes and the calls to the connection's own proposal. The ledger needs the calls if
-    /// they have scopes, or a limit counts them.
+    /// Adds the scopes and the calls to the connection's own proposal. The ledger needs the list of
+    /// calls if the calls have scopes, or if a limit counts calls.
     pub(in crate::throttle) fn propose(
         &mut self,
         now: Now,

@@ -1,4 +1,8 @@
-//! The heads that no gate holds back. They wait for the connection itself.
+//! The ready queue: the contenders that no gate blocks, which wait only for the connection itself.
+//!
+//! A grant changes the rank of every head of the same tenant. So the queue has two levels: the
+//! heads of each tenant share are sorted by arrival, and only each share's oldest head is sorted by
+//! rank. Ranks are cached, and recomputed lazily.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,13 +33,13 @@ pub(super) struct HolderClaim {
 #[derive(Debug, Default)]
 pub(super) struct ReadyQueue {
     heads: BTreeSet<ReadyKey>,
-    /// The holders of tickets that are expected, with their steps and costs. Their number has a
-    /// bound, so they may be visited one by one.
+    /// The expected ticket holders. A linear scan is affordable, because `holders::MAX_EXPECTED`
+    /// bounds the number.
     holders: BTreeMap<ReadyKey, HolderClaim>,
-    /// The rank of the oldest head of each share, and the same in order.
+    /// The cached rank of the oldest head of each share. `order` has the same ranks, sorted.
     ranks: PagedTable<Rank>,
     order: BTreeSet<Rank>,
-    /// The shares whose ranks have changed.
+    /// The shares whose cached ranks are out of date.
     stale: Vec<ShareId>,
 }
 
@@ -47,12 +51,12 @@ impl ReadyKey {
 }
 
 impl ReadyQueue {
-    /// See [`Lanes::shed`](super::Lanes::shed).
+    /// See [`Lanes::free_step`](super::Lanes::free_step).
     pub(super) fn free_step(&mut self) -> bool {
         free_set_step(&mut self.heads) && free_set_step(&mut self.order) && self.ranks.free_step()
     }
 
-    /// Adds a head, or a holder with its step and cost.
+    /// Adds a head, or a ticket holder if `holder` is set.
     pub(super) fn insert(&mut self, key: ReadyKey, holder: Option<HolderClaim>) {
         match holder {
             Some(claim) => _ = self.holders.insert(key, claim),
@@ -69,14 +73,14 @@ impl ReadyQueue {
         self.invalidate_rank(key.share);
     }
 
-    /// Notes that the turn of a share has changed.
+    /// Marks the cached rank of a share as stale, after a change of the share's turn or contenders.
     pub(super) fn invalidate_rank(&mut self, share: ShareId) {
         if self.stale.last() != Some(&share) {
             self.stale.push(share);
         }
     }
 
-    /// Sorts the shares that have changed. The methods below need this.
+    /// Recomputes the stale ranks. Call before [`Self::first`] and [`Self::reserved_before`].
     pub(super) fn refresh_ranks(&mut self, turns: &Turns) {
         while let Some(share) = self.stale.pop() {
             if let Some(previous) = self.ranks.remove(share) {
@@ -103,7 +107,7 @@ impl ReadyQueue {
         self.order.first().copied()
     }
 
-    /// The steps of the holders of the same share that have arrived earlier.
+    /// The total stride of the ticket holders of the same share that arrived before this contender.
     pub(super) fn strides_before(&self, key: ReadyKey) -> VirtualTime {
         if self.holders.is_empty() {
             return 0;
@@ -111,14 +115,15 @@ impl ReadyQueue {
         self.holders.range(ReadyKey::first_of(key.share)..key).map(|(_, claim)| claim.stride).sum()
     }
 
-    /// The holders that rank before the first head.
+    /// The connection's capacity that must stay free for ticket holders ranked before `first`.
     pub(super) fn reserved_before(&self, turns: &Turns, first: Rank) -> Loads {
         let mut reserved = Loads::default();
         let (mut previous_share, mut sum) = (ShareId::MAX, 0);
         for (&ReadyKey { share, position, id }, &HolderClaim { stride, cost }) in &self.holders {
             let strides = if previous_share == share { sum } else { 0 };
             (previous_share, sum) = (share, strides + stride);
-            // One behind a head of its own tenant ranks after that head, and so after the first.
+            // A holder behind a head of the same tenant ranks after this head, and so after
+            // `first`.
             let leads =
                 self.ranks.get(share).is_none_or(|head| (position, id) < (head.position, head.id));
             if let Some(rank) =

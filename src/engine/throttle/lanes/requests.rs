@@ -1,7 +1,8 @@
-//! The requests in their lanes, whether they wait or are away.
+//! The waiting and deferred requests, grouped into lanes (the flows of fair queuing).
 //!
-//! Promises: a lane, its tenant and their turns last as long as any of their requests. The tallies
-//! of an account count the lanes that need it, unless another scope blocks them.
+//! Promises: a lane, the lane's tenant and the tenant's turns exist as long as one of their
+//! requests exists. The backlog of an account counts every lane that needs the account, unless
+//! another scope blocks the lane.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -25,22 +26,24 @@ use crate::time::LedgerTime;
 pub(super) type EntryId = SlabIndex;
 pub(super) type LaneId = usize;
 
-/// The scopes of a request by their ids, filled up with [`CONNECTION`].
+/// The sorted ids of a request's scopes, padded with [`CONNECTION`].
 pub(super) type ScopeSet = [AccountId; MAX_SCOPES];
 
 pub(super) const NO_SCOPES: ScopeSet = [CONNECTION; MAX_SCOPES];
 
-/// The first three are at an index of the queue. The others are holders of tickets.
+/// The state of a request. A request in the queue has a queue index, and a ticket holder has none.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum State {
     Waiting(SlabIndex),
-    /// A slot is demanded for it.
+    /// The request is a call of the plan, and has left the lane's list of waiters.
     Planned(SlabIndex),
+    /// The request is skipped, because the caller has been silent for too long.
     Suspended(SlabIndex),
+    /// The ticket holder is not due yet.
     Away,
-    /// It keeps its room, because it is due.
+    /// The ticket holder is due, and reserves capacity.
     Expected,
-    /// It keeps only the turn of its tenant.
+    /// The ticket holder has not returned in time, and only keeps the tenant's turn alive.
     Overdue,
 }
 
@@ -50,13 +53,14 @@ pub(super) struct Entry {
     pub lane: LaneId,
     pub position: QueuePosition,
     pub state: State,
-    /// The gates that it has joined in their order, each with the stop that it belongs to.
+    /// The joined gates, in the order of passing. Empty unless the request is a contender.
     pub path: Vec<JoinedGate>,
-    /// The number of gates that keep room for it. It waits at the next one, or at the front.
+    /// The number of gates in `path` that have reserved capacity for the request. A contender waits
+    /// at `path[passed]`, or in the ready queue after the last gate.
     pub passed: usize,
     cost: Cost,
     scoping: Option<Scoping>,
-    /// For each stop, the position of its scope in the request.
+    /// Maps an index in [`Lane::accounts`] to the index of the same scope in `scoping`.
     scope_indexes: [u8; MAX_SCOPES],
 }
 
@@ -76,24 +80,25 @@ pub(super) struct LaneKey {
     pub tenant: TenantId,
 }
 
-/// The requests with one niceness, tenant and route.
+/// One flow: the requests with the same niceness, tenant and scopes.
 #[derive(Debug)]
 pub(super) struct Lane {
     scope_set: ScopeSet,
     pub niceness: Niceness,
     tenant: TenantId,
-    /// Its scopes by their ids, and then the connection.
+    /// The lane's scopes sorted by id, and then the connection. An `account_index` points here.
     pub accounts: Box<[LaneAccount]>,
-    /// Those in [`State::Waiting`].
+    /// The requests in [`State::Waiting`].
     pub waiting: WaiterList,
-    /// The first of them, once it competes.
+    /// The first waiting request, which contends for the lane.
     pub head: Option<EntryId>,
-    /// The stop whose scope has blocked it last, unless it has passed freely since.
+    /// The account index of the scope that blocked the lane last. Cleared when a head passes all
+    /// scopes without joining a gate.
     pub blocked_at: Option<usize>,
     entries: usize,
 }
 
-/// A lane in one of its accounts.
+/// The state of one lane in one account.
 #[derive(Debug)]
 pub(super) struct LaneAccount {
     pub account: AccountId,
@@ -108,7 +113,7 @@ pub(super) struct Requests {
     by_index: PagedTable<EntryId>,
     lanes: PagedSlab<Lane>,
     lane_ids: BTreeMap<LaneKey, LaneId>,
-    /// Those that estimates count, by the share of their tenant at the connection.
+    /// The requests that estimates count, by the tenant's share at the connection and by arrival.
     by_position: BTreeSet<(ShareId, QueuePosition, EntryId)>,
     tenants: Tenants,
     turns: Turns,
@@ -124,7 +129,7 @@ impl State {
 }
 
 impl Entry {
-    /// Its scope at a stop. `None` at the connection.
+    /// The request's scope at an account index. `None` for the connection.
     pub(super) fn scope(&self, account_index: usize) -> Option<&Scope> {
         Scoping::scopes_of(self.scoping.as_ref())
             .get(usize::from(*self.scope_indexes.get(account_index)?))
@@ -135,12 +140,12 @@ impl Entry {
         self.scope(account_index).map_or(self.cost, |scope| scope.cost_of(self.cost))
     }
 
-    /// How far its grant moves the turn of its tenant.
+    /// How far a grant of this request advances the tenant's turn in an account.
     pub(super) fn stride_at(&self, account_index: usize) -> VirtualTime {
         stride(self.cost_at(account_index).units, weight_of(self.scoping.as_ref()))
     }
 
-    /// What estimates count of it. `None` if they skip it.
+    /// The request's part of an account's backlog. `None` if estimates skip the request.
     #[inline]
     pub(super) fn backlog_at(&self, account_index: usize) -> Option<Backlog> {
         let (own, none) = (Load::of(self.cost_at(account_index)), Load::default());
@@ -153,7 +158,7 @@ impl Entry {
 }
 
 impl Lane {
-    /// The stop of the connection.
+    /// The account index of the connection.
     pub(super) const fn connection_index(&self) -> usize {
         self.accounts.len() - 1
     }
@@ -162,25 +167,26 @@ impl Lane {
         must_exist(self.accounts.get(account_index)).map_or(ShareId::MAX, |it| it.share)
     }
 
-    /// Its stop in an account, if it needs that.
+    /// The account index and the lane's state for an account, if the lane needs the account.
     pub(super) fn find_account(&self, account: AccountId) -> Option<(usize, &LaneAccount)> {
         self.accounts.iter().enumerate().find(|(_, it)| it.account == account)
     }
 
-    /// Whether it is in the tallies of the account at a stop.
+    /// Whether the lane counts in the backlog of an account. A blocked lane counts only in the
+    /// blocking scope.
     pub(super) fn counts_at(&self, account_index: usize) -> bool {
         self.blocked_at.is_none_or(|at| at == account_index)
     }
 }
 
-/// The route of a request, and the position of each of these scopes in it.
+/// The scope set of a request, and the index of each of the sorted scopes in `scoping`.
 pub(super) fn scope_set_of(
     accounts: &Accounts,
     scoping: Option<&Scoping>,
 ) -> (ScopeSet, [u8; MAX_SCOPES]) {
     let mut found = [(CONNECTION, u8::MAX); MAX_SCOPES];
     for ((slot, scope), scope_index) in found.iter_mut().zip(Scoping::scopes_of(scoping)).zip(0..) {
-        // An id of no scope is never charged. Admission has found all of them in memory.
+        // The scopes of an admitted request are all in memory, so the fallback is a safeguard.
         *slot = (accounts.find(scope.name()).unwrap_or(UNLOADED_SCOPE), scope_index);
     }
     found.sort_unstable();
@@ -188,7 +194,7 @@ pub(super) fn scope_set_of(
 }
 
 impl Requests {
-    /// See [`Lanes::shed`](super::Lanes::shed).
+    /// See [`Lanes::free_step`](super::Lanes::free_step).
     pub(super) fn free_step(&mut self) -> bool {
         free_map_step(&mut self.lane_ids)
             && free_set_step(&mut self.by_position)
@@ -225,7 +231,7 @@ impl Requests {
         must_exist(self.lanes.get_mut(id))
     }
 
-    /// The request that was at an index of the queue when that was followed last.
+    /// The request at an index of the queue, as of the last synchronisation of this index.
     pub(super) fn at_queue_index(&self, index: SlabIndex) -> Option<EntryId> {
         self.by_index.get(index as usize).copied()
     }
@@ -235,7 +241,7 @@ impl Requests {
         Some((id, must_exist(self.lanes.get(id))?))
     }
 
-    /// The lanes of a route that are more urgent than this niceness.
+    /// The lanes with exactly this scope set that are more urgent than `niceness`.
     pub(super) fn more_urgent_lanes(
         &self,
         scope_set: ScopeSet,
@@ -246,7 +252,7 @@ impl Requests {
         ids.filter_map(|(_, id)| must_exist(self.lanes.get(*id)))
     }
 
-    /// The counted requests of a share at the connection, from one place to another.
+    /// The requests of a share at the connection that estimates count, within a range of positions.
     pub(super) fn between(
         &self,
         share: ShareId,
@@ -256,7 +262,7 @@ impl Requests {
         keys.filter_map(|&(_, _, id)| self.get(id))
     }
 
-    /// Adds a request, which does not compete yet.
+    /// Adds a request, and creates the lane if necessary. The request does not contend yet.
     pub(super) fn insert(
         &mut self,
         now: LedgerTime,
@@ -311,7 +317,8 @@ impl Requests {
         id
     }
 
-    /// Removes a request that does not compete, and is not among the waiting ones of its lane.
+    /// Removes a request, and the lane with the last request. The request must have stopped
+    /// contending, and must have left the lane's list of waiters.
     pub(super) fn remove(&mut self, now: LedgerTime, accounts: &mut Accounts, id: EntryId) {
         self.update_backlog(id, false);
         let Some(entry) = must_exist(self.entries.remove(id as usize)) else { return };
@@ -336,7 +343,7 @@ impl Requests {
         }
     }
 
-    /// Ceases to count a holder that has not come back.
+    /// Removes a ticket holder that has not returned in time from the backlogs.
     pub(super) fn mark_overdue(&mut self, id: EntryId) {
         self.update_backlog(id, false);
         if let Some((entry, ..)) = self.get_mut(id) {
@@ -344,7 +351,7 @@ impl Requests {
         }
     }
 
-    /// Notes which scope blocks the lane of a request, or that none does.
+    /// Records the account index of the scope that blocks a request's lane, or `None` for no scope.
     pub(super) fn mark_blocked(&mut self, id: EntryId, at: Option<usize>) {
         let Some((_, lane, turns)) = self.get_mut(id) else { return };
         if lane.blocked_at == at {

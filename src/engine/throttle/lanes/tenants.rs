@@ -25,7 +25,7 @@ struct TenantState {
     waiters: usize,
 }
 
-/// The fairness key of a request. Empty if it has none.
+/// The fairness key of a request, or the empty string for a request without a key.
 fn key_of(scoping: Option<&Scoping>) -> &str {
     scoping.and_then(Scoping::tenant).map_or("", Tenant::key)
 }
@@ -35,7 +35,7 @@ pub(super) fn weight_of(scoping: Option<&Scoping>) -> u32 {
 }
 
 impl Tenants {
-    /// See [`Lanes::shed`](super::Lanes::shed).
+    /// See [`Lanes::free_step`](super::Lanes::free_step).
     pub(super) fn free_step(&mut self) -> bool {
         free_map_step(&mut self.by_key) && self.all.free_step()
     }
@@ -44,12 +44,13 @@ impl Tenants {
         self.keys_with_waiters
     }
 
-    /// The tenant of a request, if it has a lane.
+    /// The tenant of a request, if the tenant has a lane.
     pub(super) fn find(&self, scoping: Option<&Scoping>) -> Option<TenantId> {
         self.by_key.get(key_of(scoping)).copied()
     }
 
-    /// The tenant of a request. A new one must get a lane next.
+    /// Finds or adds the tenant of a request. A new tenant must get a lane next, because only the
+    /// end of a lane removes a tenant.
     pub(super) fn find_or_add(&mut self, scoping: Option<&Scoping>) -> TenantId {
         self.find(scoping).unwrap_or_else(|| {
             let key: Arc<str> = key_of(scoping).into();
@@ -63,7 +64,7 @@ impl Tenants {
         must_exist(self.all.get(id)).map_or(0, |tenant| tenant.waiters)
     }
 
-    /// Counts a waiter that comes or leaves.
+    /// Adds `change` to a tenant's number of waiters.
     pub(super) fn count_waiter(&mut self, id: TenantId, change: isize) {
         let Some(TenantState { key, waiters, .. }) = must_exist(self.all.get_mut(id)) else {
             return;
@@ -73,7 +74,7 @@ impl Tenants {
         self.keys_with_waiters += usize::from(*waiters > 0 && !key.is_empty());
     }
 
-    /// Counts a lane that begins or ends. A tenant is forgotten with its last one.
+    /// Adds `change` to a tenant's number of lanes, and removes a tenant without lanes.
     pub(super) fn count_lane(&mut self, id: TenantId, change: isize) {
         let Some(TenantState { lanes, .. }) = must_exist(self.all.get_mut(id)) else { return };
         *lanes = lanes.saturating_add_signed(change);

@@ -1,11 +1,14 @@
-//! The turns of tenants, and how much each of them wants, in each account and at each niceness.
+//! Start-time fair queuing among tenants, separately in each account and at each niceness.
 //!
-//! Turns are counted in virtual time, as in start-time fair queuing. A grant begins at its tenant's
-//! turn, and lasts for its units over the weight. A newcomer's turn is one such step after the turn
-//! served last, so it has no credit, and nothing is kept for an idle tenant.
+//! A tenant's turn is a start tag in virtual time. A grant begins at the tenant's turn, and
+//! advances the turn by a stride: the grant's units divided by the tenant's weight. A new tenant's
+//! turn is one stride after the turn served last. So idleness earns no credit, and an idle tenant
+//! needs no state.
 //!
-//! Nothing is counted until a second tenant comes. So a connection without fairness keys has no
-//! turns to take along when it begins to use lanes.
+//! Virtual time stands still until a second tenant arrives. So a connection without fairness keys
+//! has no turns to carry over when the connection switches to lanes.
+//!
+//! This file also keeps the running sums of each tenant's backlog, for estimates and reports.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,12 +25,13 @@ use crate::pages::PagedSlab;
 use crate::queue::QueuePosition;
 use crate::rate::Niceness;
 
-/// Virtual time, in units over weight, with [`BINARY_PLACES`].
+/// Units divided by weight, as a fixed-point number with [`FRACTION_BITS`].
 pub(super) type VirtualTime = u128;
 
 const FRACTION_BITS: u32 = 32;
 
-/// The lowest rank is served first.
+/// The order of contenders in one account. Fields compare from top to bottom, and the lowest rank
+/// is served first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Rank {
     pub niceness: Niceness,
@@ -45,12 +49,12 @@ impl Rank {
 pub(super) type ShareId = usize;
 type LevelId = usize;
 
-/// The virtual time that so many units take.
+/// The virtual time that a grant of `units` takes for a tenant with this weight.
 pub(super) fn stride(units: u64, weight: u32) -> VirtualTime {
     (VirtualTime::from(units) << FRACTION_BITS) / VirtualTime::from(weight.max(1))
 }
 
-/// The requests that estimates count.
+/// The load that estimates count.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Backlog {
     /// The requests that wait in the queue.
@@ -65,7 +69,7 @@ pub(super) struct LevelKey {
     pub niceness: Niceness,
 }
 
-/// The tenants of one niceness in one account.
+/// One fair queue: the tenants of one niceness in one account.
 #[derive(Debug)]
 pub(super) struct Level {
     key: LevelKey,
@@ -79,19 +83,20 @@ pub(super) struct Level {
     pub blocked: usize,
 }
 
-/// One tenant in one level.
+/// The fair-queuing state of one tenant in one level.
 #[derive(Debug)]
 pub(super) struct TenantShare {
     level: LevelId,
     tenant: TenantId,
     lanes: usize,
-    /// The turn of its oldest head. Later heads that pass this one do not move it, so that they
-    /// can't starve it.
+    /// The turn of the tenant's oldest head. Grants to later heads of the same tenant leave this
+    /// turn unchanged, so that the later heads cannot starve the oldest head.
     oldest_head_turn: VirtualTime,
     /// The turn at which the tenant's next grant starts.
     next_turn: VirtualTime,
     weight: u32,
-    /// The place of its first request, or of the last one served. Estimates break ties by this.
+    /// The position of the request served last, or at first of the tenant's first request.
+    /// Estimates break ties by this position.
     position: QueuePosition,
     pub backlog: Backlog,
 }
@@ -111,13 +116,13 @@ pub(super) struct Turns {
     level_ids: BTreeMap<LevelKey, LevelId>,
     shares: PagedSlab<TenantShare>,
     share_ids: BTreeMap<(LevelId, TenantId), ShareId>,
-    /// The number of waiters that each scope blocks, and the same by number.
+    /// The number of waiters that each scope blocks. `most_blocking` has the same data, by number.
     blocked: BTreeMap<AccountId, usize>,
     most_blocking: BTreeSet<(Reverse<usize>, AccountId)>,
 }
 
 impl Turns {
-    /// See [`Lanes::shed`](super::Lanes::shed).
+    /// See [`Lanes::free_step`](super::Lanes::free_step).
     pub(super) fn free_step(&mut self) -> bool {
         free_map_step(&mut self.level_ids)
             && free_map_step(&mut self.share_ids)
@@ -127,7 +132,8 @@ impl Turns {
             && self.shares.free_step()
     }
 
-    /// The share of a new lane, whose first request has these units, this weight and this place.
+    /// Adds a lane to a tenant's share, and creates the share and the level if necessary. `units`,
+    /// `weight` and `position` describe the lane's first request.
     pub(super) fn join(
         &mut self,
         key: LevelKey,
@@ -164,7 +170,7 @@ impl Turns {
         id
     }
 
-    /// Counts a lane that has ended. A share ends with its last one.
+    /// Removes a lane from a share. A share without lanes and a level without shares are removed.
     pub(super) fn leave(&mut self, id: ShareId) {
         let Some((share, level)) = self.share_and_level(id) else { return };
         share.lanes -= 1;
@@ -188,7 +194,7 @@ impl Turns {
         Some((share, level))
     }
 
-    /// The rank of a head, behind older heads of its tenant that take `ahead`.
+    /// The rank of a contender. `ahead` is the total stride of the tenant's older contenders.
     pub(super) fn rank(
         &self,
         id: ShareId,
@@ -202,7 +208,7 @@ impl Turns {
         Some(Rank { niceness, turn, position, id: head })
     }
 
-    /// Counts a grant. A tenant whose turn has passed has no credit left afterwards.
+    /// Advances a tenant's turn for a planned call. A tenant whose turn has passed keeps no credit.
     pub(super) fn serve(
         &mut self,
         id: ShareId,
@@ -220,7 +226,7 @@ impl Turns {
         }
     }
 
-    /// Takes back a grant that was not made.
+    /// Rolls back [`Turns::serve`] for a planned call that was not granted.
     pub(super) fn undo_serve(&mut self, id: ShareId, stride: VirtualTime) {
         if let Some((share, level)) = self.share_and_level(id) {
             share.next_turn = share.next_turn.saturating_sub(stride);
@@ -229,7 +235,7 @@ impl Turns {
         }
     }
 
-    /// By how much the next turn of a share is after the one that was served last.
+    /// How far the next turn of a share is after the level's current virtual time.
     pub(super) fn lead(&self, id: ShareId) -> VirtualTime {
         let share = must_exist(self.shares.get(id));
         let lead = |it: &TenantShare| {
@@ -238,7 +244,8 @@ impl Turns {
         share.and_then(lead).unwrap_or_default()
     }
 
-    /// Gives this lead to a share whose turn has passed. Returns whether it has done so.
+    /// If a share's turn has passed, moves the turn to `lead` after the current virtual time.
+    /// Returns whether the turn has moved.
     pub(super) fn catch_up(&mut self, id: ShareId, lead: VirtualTime) -> bool {
         let Some((share, level)) = self.share_and_level(id) else { return false };
         let catches_up = share.next_turn < level.virtual_now && lead > 0;
@@ -249,7 +256,8 @@ impl Turns {
         catches_up
     }
 
-    /// Adds requests to a share or removes them. `is_blocked` is whether its scope blocks them.
+    /// Adds to or subtracts from the backlog of a share and of the share's level. `is_blocked` is
+    /// whether the level's scope blocks the requests.
     #[inline]
     pub(super) fn update_backlog(
         &mut self,
@@ -277,7 +285,8 @@ impl Turns {
         }
     }
 
-    /// The scopes that block waiters, with their number, most first.
+    /// The scopes that block waiters, each with the number of blocked waiters, highest number
+    /// first.
     pub(super) fn most_blocking(&self) -> impl Iterator<Item = (AccountId, usize)> {
         self.most_blocking.iter().map(|&(Reverse(count), account)| (account, count))
     }
@@ -295,9 +304,9 @@ impl Turns {
         Some((id, must_exist(self.shares.get(id))?))
     }
 
-    /// The other shares of a level, each with the units that it may get before a request. That is
-    /// `own` steps behind the next turn of its tenant, or is a newcomer with the step `fee`. Also
-    /// returns the number of these shares, and the level.
+    /// The other tenants that compete with a request in a level. The request starts
+    /// `strides_before` after the next turn of its tenant. A tenant without a share gets the turn
+    /// of a newcomer with `own_stride`.
     pub(super) fn competitors(
         &self,
         key: LevelKey,
@@ -379,8 +388,8 @@ impl Turns {
 }
 
 impl Level {
-    /// A newcomer wins ties. Otherwise it would wait for the rest of this round, and for all of the
-    /// next.
+    /// The first turn of a new tenant. The tenant wins ties, and would otherwise wait for the rest
+    /// of this round and for the whole next round.
     const fn turn_of_newcomer(&self, stride: VirtualTime) -> VirtualTime {
         if self.was_contended {
             (self.virtual_now + stride).saturating_sub(1)
