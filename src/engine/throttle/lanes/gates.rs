@@ -4,9 +4,10 @@
 //! have reserved capacity, and the other members wait. This file stores the members, and `movement`
 //! decides when a member changes sides.
 //!
-//! The members of one tenant share form a group in order of arrival, with the reserved side first.
-//! A grant changes the ranks of a whole group, so only the group's [`Boundary`] is sorted by rank.
-//! All gates share the same ordered maps, and every change takes logarithmic time.
+//! The members with the same tenant and niceness form a group in order of arrival, with the
+//! reserved side first. A grant changes the ranks of a whole group, so only the group's
+//! [`Boundary`] is sorted by rank. All gates share the same ordered maps, and every change takes
+//! logarithmic time.
 
 use std::collections::{BTreeMap, BTreeSet};
 

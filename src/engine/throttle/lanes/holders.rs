@@ -121,8 +121,8 @@ impl Lanes {
         self.holders.by_position.get(&position).map(|holder| holder.expected.clone())
     }
 
-    /// Issues a ticket for a waiter that is about to leave the queue. The request stays in the lane
-    /// as a ticket holder.
+    /// Issues a ticket for a waiter that is about to leave the queue. A new entry keeps the request
+    /// in the lane as a ticket holder.
     pub(in crate::throttle) fn defer<T>(
         &mut self,
         now: Now,

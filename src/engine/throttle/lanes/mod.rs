@@ -1,4 +1,4 @@
-//! The fair-queuing scheduler of one connection.
+//! The fair-queuing scheduler of one connection, which is one rate-limited account at a platform.
 //!
 //! The plain queue serves requests by priority and then by arrival. With scopes, this order causes
 //! head-of-line blocking: a request whose scope is full would delay the requests of all other
@@ -17,10 +17,10 @@
 //!   expected back.
 //! - The **rank** orders the contenders of one account: by niceness, then by the tenant's **turn**
 //!   (the start tag of start-time fair queuing), then by arrival.
-//! - A **gate** is the wait list of one limit of one scope. A pause, a pace and a followed budget
-//!   have gates too. A gate **reserves** capacity for the best-ranked contenders that fit together.
-//!   Such a reservation is local bookkeeping, and is unrelated to the reserve of a limit's
-//!   headroom.
+//! - A **gate** is the wait list of one limit of one scope. A pause, a pace (the even spacing of
+//!   calls) and a reported budget have gates too. A gate **reserves** capacity for the best-ranked
+//!   contenders that fit together. Such a reservation is local bookkeeping, and is unrelated to the
+//!   reserve of a limit's headroom.
 //! - The **ready queue** has the contenders that no gate blocks.
 //!
 //! # The path of a request
@@ -35,7 +35,8 @@
 //! 2. The planner examines the first ready head. If a limit of a scope is full, or other contenders
 //!    are at the limit's gate, the head joins the gate and the planner examines the next head.
 //! 3. When all joined gates have reserved capacity for the head, the head is ready again. The
-//!    reservations keep later requests from starving a head that needs several scopes. A contender
+//!    reservations keep worse-ranked requests from starving a head that needs several scopes.
+//!    Priority is strict, so more urgent requests can delay any head without bound. A contender
 //!    with a better rank can preempt a reservation.
 //! 4. A head that fits all of its accounts becomes a call of the **plan**, and the next request of
 //!    the lane becomes the head. Planning ends when the connection itself is full.

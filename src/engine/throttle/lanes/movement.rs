@@ -271,7 +271,7 @@ impl Lanes {
             Availability::Ready => return self.reserve(first.id),
             Availability::NotBefore(at) => Some(at).filter(|at| *at < LedgerTime::END),
             // The end of a reservation marks the gate as dirty. Without reservations, a timer is
-            // needed, because a limit may lapse.
+            // needed, because a limit may cease to apply.
             Availability::Never => last_reserved.is_none().then(|| now + RETRY_IF_IMPOSSIBLE),
         };
         if self.refuse_oversized(first.id, step) {

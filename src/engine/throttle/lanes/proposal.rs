@@ -390,7 +390,8 @@ impl Lanes {
         self.dequeue(id);
     }
 
-    /// Registers a request that is deferred unless the next proposal includes the request.
+    /// Registers a request that is refused or deferred unless the next proposal includes the
+    /// request.
     pub(in crate::throttle) fn add_non_waiting(&mut self, request: RequestId) {
         self.non_waiting.push(request);
     }
