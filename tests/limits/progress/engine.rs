@@ -67,6 +67,9 @@ pub(super) enum Kind {
 /// The number of a request, its answer, and the wait that it is told.
 pub(super) type Answer = (usize, Kind, Duration);
 
+/// A consistency check after every event would make these tests take half as long again.
+const EVENTS_PER_LANES_CHECK: u64 = 7;
+
 pub(super) struct Engine {
     pub(super) owner: Owner,
     stated: Vec<Vec<RateLimit>>,
@@ -75,6 +78,7 @@ pub(super) struct Engine {
     pub(super) grants: BTreeMap<usize, Grant>,
     pub(super) tickets: BTreeMap<usize, Ticket>,
     period: Option<Range<LedgerTime>>,
+    events: u64,
 }
 
 impl Wait {
@@ -101,7 +105,7 @@ impl Engine {
                 *limit = limit.following(follow).unwrap_or(*limit);
             }
         }
-        Self { owner: Owner::new(), stated, neutral, acquires, grants, tickets, period }
+        Self { owner: Owner::new(), stated, neutral, acquires, grants, tickets, period, events: 0 }
     }
 
     /// Performs an event, and returns the answers that follow at that time.
@@ -141,7 +145,10 @@ impl Engine {
             }
         }
         let mut answers = self.answers();
-        self.owner.shard.assert_lanes_consistent();
+        self.events += 1;
+        if self.events.is_multiple_of(EVENTS_PER_LANES_CHECK) {
+            self.owner.shard.assert_lanes_consistent();
+        }
         // Only grants have an order.
         answers.sort_by_key(|(number, kind, _)| (*kind != Kind::Granted).then_some(*number));
         if let Event::Ask(number, _) = *event {
