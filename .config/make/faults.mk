@@ -53,10 +53,11 @@ holders: $(BINARY) clients/python/.venv/installed ## Share 5 concurrency slots a
 	@export TURNSTILE_TEST_LONG=1 && $(PLATFORM_TESTS) -q test_holders.py
 
 .PHONY: margins
-margins: test-program typescript-client tests/sdks/node_modules/installed ## Measure what guards cover, and what they and headroom cost, for six minutes
+margins: test-program clients/python/.venv/installed typescript-client tests/sdks/node_modules/installed ## Measure what guards cover, and what they and headroom cost, for ten minutes
 	@$(TEST_OPTIMISED) --test engine -- --nocapture --test-threads 1 sim::backlog:: sim::workers::slow_answers
 	@TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node tests/sdks/js/octokit_margins.js
 	@cargo test -q $(CARGO_FLAGS) --test surfaces -- --ignored --nocapture --test-threads 3 node::margins:: node::delays::
+	@$(PLATFORM_TESTS) -q -m timed test_urgent_waits.py
 
 .PHONY: model
 model: toolchain ## Explore every order of events in a small cluster, and show how each rule left out breaks it
