@@ -12,7 +12,7 @@ include $(TOPICS:%=.config/make/%.mk)
 
 DEMO_FLAGS ?=
 
-MAIN_TARGETS := cluster status logs kill restart stop demo test test-long test-clients quick verify fix generate dist release-check help-all
+MAIN_TARGETS := cluster status logs kill restart stop demo test test-long test-clients quick verify fix generate dist help-all
 
 # Lists the targets whose names match a pattern.
 list_targets = awk -F ':.*\#\# ' '/^\#\#@ / { group = gap substr($$0, 5) "\n" } \
