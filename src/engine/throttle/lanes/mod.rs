@@ -68,7 +68,7 @@
 //! | `accounts`, `constraint` | the scopes in memory, and the capacity check of one limit |
 //! | `turns` | virtual time and ranks |
 //! | `gates`, `ready`, `movement` | where contenders wait, and how contenders move |
-//! | `admission`, `proposal`, `assignment` | checking new requests, planning, granting |
+//! | `admission`, `plan`, `proposal`, `assignment` | the four steps from a request to its grant |
 //! | `ahead`, `job_sizes` | the input of wait estimates |
 //! | `consistency` | the check that all indexes agree, for tests |
 
@@ -82,6 +82,7 @@ mod gates;
 mod holders;
 mod job_sizes;
 mod movement;
+mod plan;
 mod proposal;
 mod ready;
 mod requests;
@@ -100,7 +101,8 @@ use self::constraint::PlannedCost;
 use self::gates::Gates;
 use self::holders::Holders;
 use self::job_sizes::JobSizes;
-use self::proposal::{Plan, ProposedScope};
+use self::plan::Plan;
+use self::proposal::ProposedScope;
 use self::ready::ReadyQueue;
 use self::requests::Requests;
 use super::mirror::Mirror;
