@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use crate::grant::CallReport;
+use crate::grant::{CallReport, Charge};
 use crate::limiter::GuardTimes;
 use crate::time::{LedgerTime, Nanos};
 
@@ -17,6 +17,10 @@ const LONGEST_STEADY_EXCESS: Duration = Duration::from_secs(5);
 /// The baseline is the minimum over two periods of at least this length, so that a slow phase of a
 /// few seconds does not become the baseline.
 const SHORTEST_PERIOD: Duration = Duration::from_secs(10);
+
+/// A period also lasts for this many delivery bounds. A wide bound shows a slow worker, whose
+/// durations include its own lag, and whose backlog after a stall can fill several windows.
+const BOUNDS_PER_PERIOD: u32 = 20;
 
 /// A period also lasts for this many calls, and there is no baseline before. Under a small limit,
 /// the few calls of some windows may all be delayed, or all come from a busy worker.
@@ -51,12 +55,13 @@ impl Durations {
 
     /// Notes a charge. A backlog has a charge at least every one and a half windows, so two
     /// windows without a charge are a break.
-    pub(super) fn charged(&mut self, stamp: LedgerTime, window: Duration) {
+    pub(super) fn charged(&mut self, Charge { stamp, delivery }: Charge, window: Duration) {
         let two_windows = window.saturating_mul(2);
         if stamp > self.latest_stamp + two_windows {
             *self = Self::starting(stamp);
         } else if self.missing_calls == 0
             && stamp > self.period_began_at + two_windows.max(SHORTEST_PERIOD)
+            && stamp > self.period_began_at + delivery.saturating_mul(BOUNDS_PER_PERIOD)
         {
             self.missing_calls = FEWEST_CALLS;
             self.previous_fastest = self.fastest;

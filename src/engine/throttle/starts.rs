@@ -53,7 +53,7 @@ impl Starts {
     /// Begins to track the newest charge.
     pub(super) fn track(&mut self, charge: Charge, times: GuardTimes, is_prefetched: bool) {
         let durations = self.durations.get_or_insert_with(|| Durations::starting(charge.stamp));
-        durations.charged(charge.stamp, times.window);
+        durations.charged(charge, times.window);
         reserve_one(&mut self.pending);
         self.pending.push_back(PendingCharge::new(charge, times, is_prefetched));
         if self.pending.len() > MAX_PENDING {

@@ -177,6 +177,12 @@ fn a_few_slow_calls_are_no_baseline() {
     }
 }
 
+/// After its stall, a busy worker makes all calls of two windows. Then another call is delayed.
+#[test]
+fn the_backlog_of_a_stalled_worker_is_no_baseline() {
+    run_seed(8_340);
+}
+
 /// Every call starts, and none is refused. A worker that stalls reports too late for its calls to
 /// be delayed as well.
 fn run_seed(seed: u64) {
