@@ -21,7 +21,12 @@ pub fn check(world: &World) -> Option<String> {
     world.calls.iter().find_map(|holder| {
         let (since, own) = (holder.deferred_at?, grant_of(holder)?);
         let later = newcomers().filter(|it| it.connection == holder.connection && it.began > since);
-        let before = later.filter_map(grant_of).find(|other| {
+        // A request that is sent again takes its number from the waiters of its own niceness. So
+        // the number says nothing about other priorities, or about requests that have left.
+        let is_rival = |other: &Grant| {
+            other.niceness == own.niceness && other.requeued_at.get() < own.grant_number.get()
+        };
+        let before = later.filter_map(grant_of).filter(is_rival).find(|other| {
             other.owner_generation == own.owner_generation && other.arrival < own.arrival
         })?;
         Some(format!("{own:?} had a ticket, but its place was behind {before:?}"))
