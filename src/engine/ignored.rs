@@ -35,11 +35,13 @@ pub enum IgnoredReason {
     SecondBudget,
     /// The reading shows a sudden change, which further responses must confirm.
     Unconfirmed,
+    /// The size is above the stated count, and had capacity when the platform refused a call.
+    RefusedCall,
 }
 
 impl IgnoredReason {
     /// All reasons.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::Missing,
         Self::OtherSource,
         Self::OtherWindow,
@@ -49,6 +51,7 @@ impl IgnoredReason {
         Self::OtherCalls,
         Self::SecondBudget,
         Self::Unconfirmed,
+        Self::RefusedCall,
     ];
 
     /// The name in messages and JSON.
@@ -64,6 +67,7 @@ impl IgnoredReason {
             Self::OtherCalls => "otherCalls",
             Self::SecondBudget => "secondBudget",
             Self::Unconfirmed => "unconfirmed",
+            Self::RefusedCall => "refusedCall",
         }
     }
 
@@ -71,7 +75,11 @@ impl IgnoredReason {
     pub(crate) const fn refutes_size(self) -> bool {
         matches!(
             self,
-            Self::OtherWindow | Self::LongerWindow | Self::UnknownWindow | Self::OtherCalls
+            Self::OtherWindow
+                | Self::LongerWindow
+                | Self::UnknownWindow
+                | Self::OtherCalls
+                | Self::RefusedCall
         )
     }
 }
@@ -148,6 +156,7 @@ impl fmt::Display for IgnoredReading {
             IgnoredReason::OtherCalls => "it does not count most calls of this connection",
             IgnoredReason::SecondBudget => "it is a second budget beside the budget in force",
             IgnoredReason::Unconfirmed => "further responses must confirm such a sudden change",
+            IgnoredReason::RefusedCall => "it had capacity when the platform refused a call",
         })
     }
 }

@@ -21,6 +21,10 @@ pub(crate) const WINDOW_TOLERANCE: u32 = 8;
 /// Most platforms state their resets in whole seconds.
 pub(crate) const RESET_ROUNDING: Duration = Duration::from_secs(1);
 
+/// A reading must count at least 1/N of our calls. The rest may have failed on their way, or
+/// may have been estimated too high.
+pub(crate) const COUNTED_PART: i64 = 2;
+
 /// What a platform has said about one budget.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Reading {
@@ -87,7 +91,9 @@ pub struct Report {
     /// The valid readings, those of preferred sources first. Without any, the report still ends the
     /// wait for a probe.
     pub readings: Vec<Reading>,
-    /// The longest time for which they may stop the connection.
+    /// Whether the platform has refused the call for a rate limit.
+    pub is_refusal: bool,
+    /// The longest time for which the readings may stop the connection.
     pub max_pause: Duration,
 }
 

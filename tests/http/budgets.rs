@@ -6,7 +6,9 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use super::support::{JSON, hourly, post, start_acquire, with_fields};
-use crate::support::{Server, budget_of, check_time, send_request, wait_for_budget};
+use crate::support::{
+    Server, budget_of, check_time, eventually, get, send_request, wait_for_budget,
+};
 
 /// An acquire of a connection that has `count` slots an hour until its first reading. Unless
 /// `options` say otherwise, it leaves nothing to other programs.
@@ -84,6 +86,28 @@ async fn a_reading_sets_the_count_and_the_room() {
             assert!((free..=free + probes).contains(&granted), "{name}: {granted}");
         }
     }
+    server.stop().await;
+}
+
+#[tokio::test]
+async fn a_refusal_withdraws_a_higher_size_that_has_capacity_and_names_no_window() {
+    let server = Server::start().await;
+    let mut acquire = following("burst", 5, &json!({}));
+    acquire["rateLimit"]["algorithm"] = json!("token_bucket");
+    for (status, remaining) in [(200, 349), (429, 348), (429, 347)] {
+        let headers = json!({ "x-ratelimit-limit": 350, "x-ratelimit-remaining": remaining });
+        call(server.address, &acquire, &json!({ "status": status, "headers": headers })).await;
+        if status == 200 {
+            wait_for_budget(server.address, "test/burst", 350).await;
+        }
+    }
+    eventually("the stated limit applies", async || {
+        budget_of(server.address, "test/burst").await.is_null()
+    })
+    .await;
+    let shown = get(server.address, "/v1/connections/test/burst").await.body;
+    assert!(shown.contains("refusedCall"), "{shown}");
+    assert_eq!(free_slots(server.address, &acquire).await, 0);
     server.stop().await;
 }
 

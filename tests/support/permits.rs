@@ -87,12 +87,22 @@ impl Owner {
     /// Reports the response to a call.
     pub(crate) fn observe(
         &mut self,
+        call: (&Acquire<Caller>, &Grant),
+        readings: Vec<Reading>,
+        max_pause: Duration,
+    ) -> ReadingOutcome {
+        self.observe_status(call, 200, readings, max_pause)
+    }
+
+    pub(crate) fn observe_status(
+        &mut self,
         (acquire, grant): (&Acquire<Caller>, &Grant),
+        status: u16,
         readings: Vec<Reading>,
         max_pause: Duration,
     ) -> ReadingOutcome {
         let (permit, scoping) = (permit_of(grant), acquire.terms.scoping.clone());
-        let report = Report { permit, scoping, readings, max_pause };
+        let report = Report { permit, scoping, readings, is_refusal: status == 429, max_pause };
         let outcome = self.shard.observe(self.now, &self.key, &report);
         self.perform_effects();
         outcome

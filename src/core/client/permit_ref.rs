@@ -80,13 +80,14 @@ impl PermitRef {
     }
 
     /// Passes on the readings of the response to its call.
-    pub fn report(&self, router: &Router, Found { valid, flaws }: Found, max_pause: Duration) {
+    pub fn report(&self, router: &Router, found: Found, max_pause: Duration) {
+        let Found { valid, flaws, is_refusal } = found;
         flaws.into_iter().for_each(Flaw::count);
         let (permit, scoping) = (self.slot.permit, self.scoping.clone());
         router.observe(
             &self.key,
             &self.slot,
-            Report { permit, scoping, readings: valid, max_pause },
+            Report { permit, scoping, readings: valid, is_refusal, max_pause },
         );
     }
 

@@ -30,6 +30,8 @@ const MAX_STATED: usize = 16;
 /// Platforms answer a caller that they do not know with the budget of strangers.
 const UNAUTHORIZED: u32 = 401;
 
+const TOO_MANY_REQUESTS: u32 = 429;
+
 /// Why a reading is of no use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Flaw {
@@ -49,6 +51,7 @@ pub struct Found {
     /// Those that a caller has stated come first.
     pub valid: Vec<Reading>,
     pub flaws: Vec<Flaw>,
+    pub is_refusal: bool,
 }
 
 impl Found {
@@ -90,16 +93,17 @@ impl Found {
     ) -> Self {
         let headers = Headers::new(headers, now);
         all.extend(sources::read(&headers));
+        let is_refusal = status == TOO_MANY_REQUESTS;
         let of_all = [
             (all.is_empty(), Flaw::Missing),
             (headers.is_cached(), Flaw::Cached),
             (status == UNAUTHORIZED, Flaw::Invalid),
         ];
         if let Some((_, flaw)) = of_all.into_iter().find(|(applies, _)| *applies) {
-            return Self { valid: Vec::new(), flaws: vec![flaw] };
+            return Self { valid: Vec::new(), flaws: vec![flaw], is_refusal };
         }
         let flaws = all.iter().filter_map(|reading| reading.err()).collect();
-        Self { valid: all.into_iter().flatten().collect(), flaws }
+        Self { valid: all.into_iter().flatten().collect(), flaws, is_refusal }
     }
 }
 

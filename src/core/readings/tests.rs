@@ -12,7 +12,7 @@ fn found(status: u32, head: &str) -> Found {
     Found::in_head(status, head.lines().map(|line| line.split_once(':').unwrap()), NOW)
 }
 
-fn describe(Found { valid, flaws }: &Found) -> String {
+fn describe(Found { valid, flaws, .. }: &Found) -> String {
     let of = |it: &Reading| {
         let renewal = match it.renewal {
             Renewal::Unknown => String::new(),

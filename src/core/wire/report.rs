@@ -41,6 +41,7 @@ pub(crate) fn to_report(key: &ConnectionKey, slot: &Release, report: &Report) ->
     v1::RoutedReport {
         permit: Some(to_scoped_token(key, slot, report.scoping.as_ref())),
         readings: report.readings.iter().map(to_reading).collect(),
+        is_refusal: report.is_refusal,
         max_pause: Some(to_duration(report.max_pause)),
     }
 }
@@ -56,7 +57,7 @@ pub(crate) fn parse_report(message: v1::RoutedReport) -> Result<(ConnectionKey, 
     let known = message.readings.into_iter().filter(|it| parse_source("", &it.source).is_ok());
     let readings = known.map(parse_reading).collect::<Result<_, _>>()?;
     let max_pause = parse_required_duration("max_pause", message.max_pause)?;
-    Ok((key, Report { permit, scoping, readings, max_pause }))
+    Ok((key, Report { permit, scoping, readings, is_refusal: message.is_refusal, max_pause }))
 }
 
 fn parse_reading(message: v1::RoutedReading) -> Result<Reading, BadField> {

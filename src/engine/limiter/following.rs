@@ -13,7 +13,7 @@ use std::time::Duration;
 use super::budget::{Budget, BudgetReport};
 use super::{Availability, LimitEntry, LimitState, Limiter};
 use crate::cost::Cost;
-use crate::ignored::{Ignored, IgnoredReading};
+use crate::ignored::{Ignored, IgnoredReading, IgnoredReason};
 use crate::rate::{Niceness, RateLimit};
 use crate::time::LedgerTime;
 
@@ -64,6 +64,8 @@ impl LimitEntry {
             .budget
             .as_ref()
             .is_some_and(|it| it.read_at > LedgerTime::ZERO || it.is_in_force());
+        let is_withdrawn_by_refusal = !budget.is_in_force()
+            && budget.ignored.first().is_some_and(|it| it.reason == IgnoredReason::RefusedCall);
         self.budget = Some(Box::new(budget));
         if self.count() != former {
             let limit = self.in_force();
@@ -75,6 +77,11 @@ impl LimitEntry {
             self.state = state;
             if has_had_reading && self.count() > former {
                 self.keep_fill(now, empty_at.saturating_since(now));
+            } else if is_withdrawn_by_refusal && limit.algorithm().is_bucket() {
+                // The larger bucket has refilled what the platform still counts, so a burst would
+                // be refused too.
+                let free = self.count().saturating_sub(self.state.used(now));
+                self.state.charge_overage(now, free.try_into().unwrap_or(u32::MAX));
             }
         }
     }

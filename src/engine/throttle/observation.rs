@@ -23,10 +23,11 @@ impl<T> Throttle<T> {
             targets.extend(limits.map(|limit| (Some(name), limit)));
         }
         let mut best = ReadingOutcome::Ignored(IgnoredReason::Missing);
-        let (number, max_pause) = (report.permit.grant_number, report.max_pause);
+        let Report { permit, is_refusal, max_pause, .. } = *report;
         for target @ (scope, limit) in targets.iter().copied() {
             let reading = reading_for(target, &targets, &report.readings);
-            let response = Response { limit, number, reading, max_pause };
+            let response =
+                Response { limit, number: permit.grant_number, reading, is_refusal, max_pause };
             let mut read = |mirror: &mut Mirror| best = best.max(mirror.read(now.ledger, response));
             match scope.zip(self.line.lanes_mut()) {
                 Some((name, lanes)) => lanes.update_mirror(name, read),

@@ -137,6 +137,18 @@ fn a_higher_size_that_forgets_calls_twice_in_a_window_is_withdrawn_until_it_keep
 }
 
 #[test]
+fn a_higher_bucket_may_forget_only_the_calls_that_it_has_refilled() {
+    for (interval, size) in [(MOMENT, None), (SECOND / 5, Some(350))] {
+        let mut callers = Callers::new("30/1m:token_bucket:follow");
+        for _ in 0..20 {
+            callers.call(bare(349, 350));
+            callers.wait(interval);
+        }
+        assert_eq!(callers.size_in_force(), size, "a call every {interval:?}");
+    }
+}
+
+#[test]
 fn a_higher_size_may_forget_all_calls_once_in_each_window() {
     let mut callers = Callers::new("10/1m:follow");
     for call in 10..130 {

@@ -64,6 +64,22 @@ pub(super) struct Case {
 
 impl Case {
     pub(super) fn generate(seed: u64) -> Self {
+        let case = Self::draw(seed);
+        if case.second != Some(Second::BareBurst) {
+            return case;
+        }
+        // The bucket looks like a larger plan until several responses have arrived. Meanwhile a
+        // large backlog would be refused, and a pace would run ahead.
+        Self { load: Load::Backlog(2), options: [""; 2], ..Self::with_bare_burst(seed) }
+    }
+
+    /// Any limit and any load, at a platform that reports only its burst bucket.
+    pub(super) fn with_bare_burst(seed: u64) -> Self {
+        let second = Some(Second::BareBurst);
+        Self { second, every: 1, first: 0, lost_percent: 0, ..Self::draw(seed) }
+    }
+
+    fn draw(seed: u64) -> Self {
         use Shape::{Bare, Bucket, Fixed, Log, Rolling};
         let random = &mut StdRng::seed_from_u64(seed);
         let [shape, other] =
@@ -93,7 +109,7 @@ impl Case {
         let roundings = [None, Some(Duration::ZERO), Some(Duration::from_nanos(999_999_999))];
         let loads =
             [Load::Light, Load::Backlog(4), Load::Backlog(size / 2), Load::Backlog(2 * size)];
-        let case = Self {
+        Self {
             seed,
             shape,
             size,
@@ -111,14 +127,7 @@ impl Case {
             first: random.random_range(0..every),
             lost_percent: *[0, 0, 5, 50].choose(random).unwrap(),
             load: *loads.choose(random).unwrap(),
-        };
-        if second == Some(Second::BareBurst) {
-            // The bucket looks like a larger plan until several responses have arrived. Meanwhile a
-            // large backlog would be refused, and a pace would run ahead.
-            let (load, options) = (Load::Backlog(2), [""; 2]);
-            return Self { every: 1, first: 0, lost_percent: 0, load, options, ..case };
         }
-        case
     }
 }
 

@@ -24,7 +24,7 @@ const ROUNDS: u32 = 24;
 enum Event {
     Request(Niceness),
     Arrival(usize, Grant),
-    Response(usize, Grant, Reading),
+    Response(usize, Grant, u16, Reading),
 }
 
 #[derive(Debug, Default)]
@@ -126,13 +126,15 @@ fn run(case @ Case { size, window, answer, .. }: Case, follow: &str) -> Outcome 
                     vendor.call(run.owner.now.saturating_since(began), takes);
                 run.outcome.served += u32::from(is_accepted);
                 run.outcome.refused += u32::from(!is_accepted);
-                run.add(takes, Event::Response(number, grant, reading));
+                let status = if is_accepted { 200 } else { 429 };
+                run.add(takes, Event::Response(number, grant, status, reading));
             }
-            Event::Response(number, grant, reading) => {
+            Event::Response(number, grant, status, reading) => {
                 // The loss of a connection's first report looks like an answer of one second.
                 if !run.random.random_ratio(case.lost_percent, 100) || number == 1 {
                     let acquire = request(number, &limits, None);
-                    run.owner.observe((&acquire, &grant), vec![reading], DEFAULT_MAX_PAUSE);
+                    let call = (&acquire, &grant);
+                    run.owner.observe_status(call, status, vec![reading], DEFAULT_MAX_PAUSE);
                 }
                 if matches!(case.load, Load::Backlog(_)) && grant.niceness == BULK {
                     run.add(Duration::ZERO, Event::Request(BULK));
@@ -160,6 +162,23 @@ fn violation(seed: u64) -> Option<String> {
     ];
     let (_, fault) = faults.into_iter().find(|(applies, _)| *applies)?;
     Some(format!("follow {fault}: {case:?}\n  fixed {fixed:?}\n  follow {following:?}"))
+}
+
+/// Until the platform refuses a call, its burst bucket may look like a larger plan. The calls that
+/// are on their way by then are refused too, but the limit must not try that size again.
+#[test]
+fn a_bare_burst_bucket_costs_only_the_refusals_that_reveal_it() {
+    let seeds = 0..env_number("TURNSTILE_TEST_SEEDS").unwrap_or(200) / 3;
+    let found = on_all_cores(seeds, |seed| {
+        let case = Case::with_bare_burst(seed);
+        let [fixed, following] = ["", ":follow:leave=0%"].map(|follow| run(case, follow));
+        let callers = if let Load::Backlog(callers) = case.load { callers } else { 0 };
+        (following.refused > fixed.refused + 2 * callers
+            || following.served * 100 < fixed.served * 90)
+            .then(|| format!("{case:?}\n  fixed {fixed:?}\n  follow {following:?}"))
+    });
+    let found: Vec<_> = found.into_iter().flatten().collect();
+    assert!(found.is_empty(), "{} platforms:\n{}", found.len(), found.join("\n"));
 }
 
 #[test]

@@ -51,7 +51,8 @@ fn report_with(owner: &mut Owner, grant: Grant, size: u32, max_pause: Duration) 
         identity: Identity::Stated,
     };
     let permit = PermitId { owner_generation, grant_number };
-    let report = Report { permit, scoping: None, readings: vec![reading], max_pause };
+    let report =
+        Report { permit, scoping: None, readings: vec![reading], is_refusal: false, max_pause };
     assert_eq!(owner.shard.observe(owner.now, &owner.key, &report), ReadingOutcome::Used);
     owner.perform_effects();
     let until = owner.now + Duration::from_millis(1);

@@ -85,6 +85,7 @@ impl World {
             permit: PermitId { owner_generation, grant_number },
             scoping: scoping.clone(),
             readings,
+            is_refusal,
             max_pause: draw_max_pause(random, connection),
         };
         let longest = if random.random_ratio(1, 6) { 3 * SECOND } else { 80 * MILLISECOND };

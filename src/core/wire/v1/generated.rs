@@ -2600,7 +2600,7 @@ pub struct IgnoredReading {
     #[prost(uint32, optional, tag = "1")]
     pub limit: ::core::option::Option<u32>,
     /// One of missing, otherSource, otherWindow, ambiguous, longerWindow, unknownWindow, otherCalls,
-    /// secondBudget and unconfirmed. Later releases may add reasons.
+    /// refusedCall, secondBudget and unconfirmed. Later releases may add reasons.
     #[prost(string, tag = "2")]
     pub reason: ::prost::alloc::string::String,
     /// Time since the reading.
@@ -7715,6 +7715,9 @@ pub struct RoutedReport {
     /// Longest time for which they may stop the connection.
     #[prost(message, optional, tag = "3")]
     pub max_pause: ::core::option::Option<::prost_types::Duration>,
+    /// Whether the platform has refused the call for a rate limit.
+    #[prost(bool, tag = "4")]
+    pub is_refusal: bool,
 }
 /// What a platform has said about one of its budgets.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -7,7 +7,7 @@
 //! 1. **Window.** Nothing shows a longer window than the limit has.
 //! 2. **Count.** A size below the stated count needs a named window or resource, or else a
 //!    reset and a remainder that fit the limit's window and our own calls. A higher size must not
-//!    look like a burst budget.
+//!    look like a burst budget, nor have capacity when the platform refuses a call.
 //! 3. **Other size.** While the budget in force is being reported, another size is a second budget,
 //!    unless that size takes over the count of our calls, as after a change of the plan.
 //! 4. **Sudden end.** A reading that unexpectedly leaves no capacity must come twice in a row, or
@@ -22,7 +22,7 @@ use super::revision::Revision;
 use crate::ignored::{Ignored, IgnoredReason as Reason};
 use crate::limiter::{Authority, Budget};
 use crate::rate::RateLimit;
-use crate::reading::{Identity, RESET_ROUNDING, Renewal, WINDOW_TOLERANCE};
+use crate::reading::{COUNTED_PART, Identity, RESET_ROUNDING, Renewal, WINDOW_TOLERANCE};
 use crate::time::LedgerTime;
 
 /// A reset beyond this part of the window rules out a shorter window. The usual windows differ by
@@ -42,10 +42,6 @@ const CONVINCING_SERIES: u32 = 5;
 
 /// A backlog pauses for one window between two bursts, so a budget is missed only after two.
 const MISSED_AFTER_WINDOWS: u32 = 2;
-
-/// A reading must count at least 1/N of our calls. The rest may have failed on their way, or
-/// may have been estimated too high.
-pub(super) const COUNTED_PART: i64 = 2;
 
 /// Whether the ignored readings of a budget show that the stated limit should apply again. `used`
 /// is what the limit counts.
@@ -123,11 +119,21 @@ impl Revision<'_> {
         if reading.limit <= limit.request_count() || self.has_known_window() {
             return Ok(());
         }
+        // The budget that has caused a refusal cannot have most of its capacity left.
+        if self.is_refusal && reading.used() < reading.remaining.into() {
+            return Err(Reason::RefusedCall);
+        }
         // Each burst would raise the count again, so a refuted size must now prove its window.
+        let simultaneous = call.overtaken + call.overtaking;
         let keeps_calls = history.series.began_at + window / WINDOW_STEP < call.granted_at
-            && reading.used() > call.used / COUNTED_PART;
-        let was_refuted = before.is_some_and(|it| it.reason == Reason::OtherCalls) && !keeps_calls;
-        if was_refuted || history.shows_shorter_window() && self.fills_in().is_none() {
+            && reading.used() > simultaneous.max(call.used / COUNTED_PART);
+        if let Some(reason @ (Reason::OtherCalls | Reason::RefusedCall)) =
+            before.map(|it| it.reason)
+            && !keeps_calls
+        {
+            return Err(reason);
+        }
+        if history.shows_shorter_window() {
             return Err(Reason::OtherCalls);
         }
         let is_in_force = self.previous().is_some_and(|it| it.size == reading.limit);
@@ -136,7 +142,7 @@ impl Revision<'_> {
     }
 
     fn check_lower_size(&self) -> Result<(), Reason> {
-        let Self { limiter, limit, now, reading, call } = *self;
+        let Self { limiter, limit, now, reading, call, .. } = *self;
         let window = limit.window();
         if reading.identity == Identity::Named || reading.limit >= limit.request_count() {
             return Ok(());

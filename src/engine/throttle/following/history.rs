@@ -1,13 +1,13 @@
 //! What consecutive readings of one size show about the window of their budget.
 //!
 //! Many headers name no window. A budget that keeps our calls for too long has a longer window than
-//! its limit, and a budget that resets twice within the limit's window has a shorter one.
+//! its limit, and a budget that resets twice within the limit's window has a shorter one. A bucket
+//! counts as reset when the bucket has forgotten more calls than its refill explains.
 
 use std::num::NonZeroU32;
 
-use super::attribution::COUNTED_PART;
 use super::revision::Revision;
-use crate::reading::WINDOW_TOLERANCE;
+use crate::reading::{COUNTED_PART, WINDOW_TOLERANCE};
 use crate::time::LedgerTime;
 
 #[derive(Debug, Clone, Copy)]
@@ -31,7 +31,8 @@ pub(super) struct Series {
 struct Resets {
     count: u32,
     counted_until: LedgerTime,
-    /// Our running total at the last reset, or else at the first reading.
+    /// The grant's time and our running total at the last reset, or else at the first reading.
+    since: LedgerTime,
     total: i64,
 }
 
@@ -66,15 +67,15 @@ impl Series {
 impl Resets {
     fn with(previous: Option<Self>, revision: &Revision<'_>) -> Self {
         let Revision { limit, reading, call, now, .. } = *revision;
-        let total = call.total.wrapping_add(call.overtaking);
+        let (since, total) = (call.granted_at, call.total.wrapping_add(call.overtaking));
         let Some(previous) = previous.filter(|it| now < it.counted_until) else {
             let shortest = limit.window().saturating_sub(limit.window() / WINDOW_TOLERANCE);
-            return Self { count: 0, counted_until: call.granted_at + shortest, total };
+            return Self { count: 0, counted_until: since + shortest, since, total };
         };
         let arrived = call.total.wrapping_sub(previous.total) - call.overtaken;
-        if reading.used() * COUNTED_PART >= arrived {
+        if reading.used() * COUNTED_PART >= arrived - revision.refill_since(previous.since) {
             return previous;
         }
-        Self { count: previous.count.saturating_add(1), total, ..previous }
+        Self { count: previous.count.saturating_add(1), since, total, ..previous }
     }
 }

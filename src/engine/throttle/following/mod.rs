@@ -58,6 +58,7 @@ pub(super) struct Response<'a> {
     pub limit: RateLimit,
     pub number: GrantNumber,
     pub reading: Result<&'a Reading, Mismatch>,
+    pub is_refusal: bool,
     pub max_pause: Duration,
 }
 

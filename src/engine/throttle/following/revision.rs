@@ -22,6 +22,7 @@ pub(super) struct Revision<'a> {
     pub now: LedgerTime,
     pub reading: &'a Reading,
     pub call: ReadCall,
+    pub is_refusal: bool,
 }
 
 impl Revision<'_> {
@@ -69,6 +70,14 @@ impl Revision<'_> {
                 self.limit.algorithm().is_bucket().then(|| self.limit.period())
             }
         }
+    }
+
+    /// What a bucket has gained since `time` if the bucket was never full. Zero for a window.
+    pub(super) fn refill_since(&self, time: LedgerTime) -> i64 {
+        let Some(fills_in) = self.fills_in() else { return 0 };
+        let elapsed = self.now.saturating_since(time).as_nanos();
+        let refill = elapsed * u128::from(self.reading.limit.get()) / fills_in.as_nanos();
+        u32::try_from(refill).unwrap_or(u32::MAX).into()
     }
 
     /// The time until the reset of a window, if the reading names a reset in the future.
@@ -119,9 +128,7 @@ impl Revision<'_> {
 
     fn bucket(&self, fills_in: Duration) -> Room {
         let (size, now) = (self.reading.limit, self.now);
-        let since = now.saturating_since(self.call.granted_at).min(fills_in);
-        let refill = since.as_nanos() * u128::from(size.get()) / fills_in.as_nanos();
-        let left = self.remainder(refill.try_into().unwrap_or(0));
+        let left = self.remainder(self.refill_since(self.call.granted_at));
         // A bucket that was right keeps its fraction of the next unit.
         let was_right =
             |it: &&Budget| (it.size, it.fills_in(), it.room(now)) == (size, Some(fills_in), left);

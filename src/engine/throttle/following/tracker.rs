@@ -73,7 +73,7 @@ impl BudgetTracker {
         now: LedgerTime,
         response: Response<'_>,
     ) -> ReadingOutcome {
-        let Response { limit, number, max_pause, .. } = response;
+        let Response { limit, number, is_refusal, max_pause, .. } = response;
         self.limit = limit;
         let is_first = self.calls.note_report(number);
         let was_probe = self.probe.take_if(|(probe, _)| is_first && *probe <= number).is_some();
@@ -84,7 +84,7 @@ impl BudgetTracker {
                     Ok(call) => call,
                     Err(outcome) => return outcome,
                 };
-                let revision = Revision { limiter, limit: &limit, now, reading, call };
+                let revision = Revision { limiter, limit: &limit, now, reading, call, is_refusal };
                 // A response that is reported twice must not confirm itself.
                 let is_repeated =
                     self.doubted == Some(number) && reading.identity != Identity::Stated;
@@ -116,7 +116,7 @@ impl BudgetTracker {
 
     /// The budget after a reading, if the reading belongs to the limit.
     fn revise(&mut self, revision: &Revision<'_>, max_pause: Duration) -> Result<Budget, Reason> {
-        let Revision { limiter, limit, now, reading, call } = *revision;
+        let Revision { limiter, limit, now, reading, call, .. } = *revision;
         let (mut budget, ignored) = (revision.budget(max_pause), limiter.ignored(limit));
         let before = ignored.iter().find(|it| it.size == Some(reading.limit)).copied();
         let history = *self.history.insert(History::with(self.history, revision));
