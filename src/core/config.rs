@@ -60,7 +60,7 @@ pub struct ClusterConfig {
     /// heals if they are or come from Kubernetes, and [`NodeConfig::expected_node`] is not set.
     pub heal: Option<bool>,
     /// How long a cluster that heals goes on granting while most listed addresses do not answer. A
-    /// new cluster waits that much longer, unless it has proof that the former one has ended. Give
+    /// new cluster waits that much longer, unless it has proof that its predecessor has ended. Give
     /// all nodes the same. Default: two minutes.
     pub heal_delay: Duration,
 }

@@ -71,7 +71,8 @@ pub(super) struct WaitArgs {
     /// Longest accepted wait; fails at once if the wait is known to be longer [default: none]
     #[arg(long, value_name = "SECONDS", value_parser = max_wait, allow_hyphen_values = true)]
     max_wait: Option<Duration>,
-    /// Longest wait here; a longer one ends with a ticket for the request's place [default: none]
+    /// Longest wait here; a longer one ends with a ticket for the request's position [default:
+    /// none]
     #[arg(
         long,
         value_name = "SECONDS",
@@ -80,7 +81,7 @@ pub(super) struct WaitArgs {
         conflicts_with = "max_wait"
     )]
     defer_after: Option<Duration>,
-    /// Ticket of a deferred request, whose place this request takes
+    /// Ticket of a deferred request, whose position this request takes
     #[arg(long, value_name = "TICKET")]
     ticket: Option<Ticket>,
 }

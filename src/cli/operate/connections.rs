@@ -88,7 +88,8 @@ impl ConnectionsCommand {
 
 #[derive(Debug, clap::Subcommand)]
 enum ConnectionCommand {
-    /// Show one connection or scope: its waiting requests, its limits, and who holds its places
+    /// Show one connection or scope: its waiting requests, its limits, and who holds its
+    /// concurrency slots
     #[command(
         after_long_help = "Example:\n  turnstile connections show --platform slack --connection \
                            acme"

@@ -32,7 +32,8 @@ Checks:
   clocks        The wall clocks agree within 2 s
   certificates  None has expired, or is in its last week and the last twelfth of its life
   pauses        No connection or scope is paused
-  limits        Each limit that an operator has set matches a connection in use
+  limits        Each limit that an operator has set matches a connection in use, and no limit
+                with follow ignores readings
   deploy        The settings file is valid, long windows survive when all nodes stop, and the
                 checkpoint is saved whole
 

@@ -196,7 +196,7 @@ settings! {
             example: "false",
         }
         /// Stale records, slow pods and an outage of DNS stop nothing if they pass within this
-        /// time. A new cluster waits as much longer, unless it has proof that the former one has
+        /// time. A new cluster waits as much longer, unless it has proof that its predecessor has
         /// ended. Give all nodes the same. With `"0s"`, a refused connection counts as such proof.
         HEAL_DELAY: Duration = SPAN {
             name: "heal_delay",

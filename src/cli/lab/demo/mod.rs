@@ -96,7 +96,7 @@ pub(crate) struct DemoArgs {
     /// Show clients that spend shares of a limit, while some die and return
     #[arg(long, conflicts_with_all = ["gateway", "workers", "seed", "history"])]
     allocation: bool,
-    /// Print the URL of the page in the browser, and run until Ctrl-C; the node is killed after half
+    /// Print the URL of the web UI, and run until Ctrl-C; the node is killed after half
     /// of --seconds
     #[arg(long, conflicts_with_all = ["allocation", "history", "json"])]
     ui: bool,

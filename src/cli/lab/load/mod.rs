@@ -108,7 +108,7 @@ pub(crate) struct LoadArgs {
     #[arg(long, value_name = "HOST:PORT", value_parser = address, conflicts_with = "connections")]
     call: Option<String>,
     /// How long each call lasts, such as 200ms; under a limit on concurrent calls, it keeps its
-    /// place for that long
+    /// slot for that long
     #[arg(
         long,
         value_name = "SECONDS",

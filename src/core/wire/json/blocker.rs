@@ -11,11 +11,11 @@ use crate::engine::throttle::{Blocker, LimitOrigin};
 #[serde(rename_all = "camelCase")]
 #[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Blocker"))]
 pub struct JsonBlocker {
-    /// `limit`: a limit has no room. `pause`: the connection or scope is paused. `queue`: other
+    /// `limit`: a limit has no capacity. `pause`: the connection or scope is paused. `queue`: other
     /// requests are served first.
     #[cfg_attr(feature = "openapi", schemars(extend("enum" = ["limit", "pause", "queue"])))]
     kind: &'static str,
-    /// The limit that has no room.
+    /// The limit that has no capacity.
     #[serde(skip_serializing_if = "Option::is_none")]
     rate_limit: Option<JsonLimit>,
     /// Count that readings have put in force for the limit, if that is not its `requestCount`.

@@ -73,9 +73,10 @@ pub struct JsonConnection {
     // Not required, because former nodes do not send it.
     #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
     blocking_scopes: Vec<JsonBlockingScope>,
-    /// The calls that hold places: at most 100 of the connection or scope, then at most 10 of each
-    /// scope that blocks requests. Each of these groups begins with the oldest call. Not set in
-    /// lists, while a former release takes part, and if the owner has not answered in time.
+    /// The calls that hold concurrency slots: at most 100 of the connection or scope, then at most
+    /// 10 of each scope that blocks requests. Each of these groups begins with the oldest call. Not
+    /// set in lists, while a previous release takes part, and if the owner has not answered in
+    /// time.
     #[serde(skip_serializing_if = "Option::is_none")]
     holders: Option<Vec<JsonHolder>>,
     /// The operator's limits that apply. Not set if there are none, and in lists.
@@ -153,7 +154,7 @@ struct JsonIgnored {
     /// Reported size. `null` for a response without a reading.
     limit: Option<u32>,
     /// `missing`, `otherSource`, `otherWindow`, `ambiguous`, `longerWindow`, `unknownWindow`,
-    /// `otherCalls`, `secondBudget` or `unconfirmed`.
+    /// `otherCalls`, `refusedCall`, `secondBudget` or `unconfirmed`.
     reason: &'static str,
     /// What was ignored and why, for people. Its wording may change.
     text: String,

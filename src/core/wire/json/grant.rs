@@ -27,7 +27,7 @@ pub struct JsonGrant {
     /// the delivery bound is longer, because an HTTP caller reports no start. `null` if the limits
     /// have no delivery bound.
     pub start_within_seconds: Option<f64>,
-    /// Set if the grant has a hold: it takes a place of a limit on concurrent calls until
+    /// Set if the grant has a hold: it takes a concurrency slot until
     /// `/v1/done`, or until its lease runs out. This is the length of the lease. Up to half of it may
     /// have passed, so call `/v1/renew` every third of it.
     #[serde(skip_serializing_if = "Option::is_none")]

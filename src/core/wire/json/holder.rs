@@ -5,17 +5,18 @@ use serde::Serialize;
 use super::value::in_seconds;
 use crate::wire::v1;
 
-/// A call that holds a place. Only the owner that has granted it knows its request and its node.
+/// A call that holds a concurrency slot. Only the owner that has granted it knows its request and
+/// its node.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Holder"))]
 pub(super) struct JsonHolder {
-    /// Name of the scope that the place belongs to, unless it is one of the connection.
+    /// Name of the scope that has the concurrency slot, unless the connection has it.
     #[serde(skip_serializing_if = "Option::is_none")]
     scope: Option<String>,
     /// Time since its grant.
     held_seconds: f64,
-    /// Time until the place is free, unless its lease is renewed.
+    /// Time until the slot is free, unless its lease is renewed.
     lease_left_seconds: f64,
     /// Id of the request as a UUID. Other text appears as its hash. `null` if the owner does not
     /// know the request, as after a change of the owner.

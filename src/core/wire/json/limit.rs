@@ -56,7 +56,7 @@ pub struct JsonLimit {
     #[serde(default, deserialize_with = "optional", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schemars(with = "String"))]
     time_zone: Option<String>,
-    /// Maximum number of calls in flight. Each call takes one place, whatever its cost.
+    /// Maximum number of calls in flight. Each call takes one slot, whatever its cost.
     #[serde(
         default,
         deserialize_with = "optional_positive",
@@ -64,7 +64,7 @@ pub struct JsonLimit {
     )]
     #[cfg_attr(feature = "openapi", schemars(with = "u32", range(min = 1)))]
     max_concurrent: Option<u32>,
-    /// With `maxConcurrent`: time after which a place is free unless its hold is renewed.
+    /// With `maxConcurrent`: time after which a slot is free unless its hold is renewed.
     #[serde(
         default,
         deserialize_with = "optional_seconds",
@@ -190,7 +190,7 @@ pub struct JsonPolicySet {
     /// True if the pattern had other limits before.
     pub has_replaced: bool,
     /// Number of known connections that the pattern matches, or of scopes if it has a scope. Not
-    /// set for a resource, while a former release takes part, or if counting has taken too long.
+    /// set for a resource, while a previous release takes part, or if counting has taken too long.
     #[serde(skip_serializing_if = "Option::is_none")]
     matched: Option<u64>,
     /// Limits that the callers of these have stated, and that no longer apply. A few of each kind.

@@ -14,8 +14,8 @@ use crate::engine::throttle::Cause;
 pub struct JsonQueue {
     #[serde(flatten)]
     waiters: JsonWaiters,
-    /// Time until the connection's own limits have room for an urgent call; 0 if they have. `null`
-    /// during a pause without an end, and while all places of concurrent calls are taken.
+    /// Time until the connection's own limits have capacity for an urgent call; 0 if they have.
+    /// `null` during a pause without an end, and while all concurrency slots are taken.
     next_slot_seconds: Option<f64>,
     /// What counts against each limit of the connection that is in use.
     charges: Vec<JsonCharges>,

@@ -13,7 +13,7 @@ use crate::wire::v1;
 pub struct JsonStatus {
     /// Id of the node that answers: 16 hexadecimal digits.
     node: String,
-    /// Name of this node, by default that of its host or pod. `null` for a former release.
+    /// Name of this node, by default that of its host or pod. `null` for a previous release.
     name: Option<String>,
     /// Id of the cluster: 32 hexadecimal digits.
     cluster: String,

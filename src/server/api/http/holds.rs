@@ -26,7 +26,7 @@ pub(super) const ROUTES: &[Route] = &[
         /// 404, and nothing changes.
         post "/v1/done", Client, done;
         id: "done", tag: "slots",
-        success: "The places of the call are free.",
+        success: "The concurrency slots of the call are free.",
         errors: [NotFound, Unavailable],
     },
     route! {
@@ -84,7 +84,7 @@ struct RenewedBody {
 #[serde(rename_all = "camelCase")]
 #[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
 struct RenewalBody {
-    /// `renewed`; `not_held` if the hold has ended or lapsed; or `unanswered` if the former lease
+    /// `renewed`; `not_held` if the hold has ended or lapsed; or `unanswered` if the previous lease
     /// applies, and the renewal must be sent again.
     outcome: &'static str,
     /// Set if the hold was renewed.

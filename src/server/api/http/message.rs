@@ -38,8 +38,8 @@ pub(super) struct LimitsBody {
     /// The only limit of the connection.
     #[serde(default, deserialize_with = "optional")]
     pub(super) rate_limit: Option<JsonObject<JsonLimit>>,
-    /// Several limits instead of one. A slot is granted when all of them have room, and is charged
-    /// to all of them.
+    /// Several limits instead of one. A slot is granted when all of them have capacity, and is
+    /// charged to all of them.
     #[serde(default, deserialize_with = "optional")]
     #[cfg_attr(feature = "openapi", schemars(length(min = 1, max = MAX_LIMITS)))]
     pub(super) rate_limits: Option<Vec<JsonObject<JsonLimit>>>,
@@ -72,7 +72,7 @@ pub(super) struct AcquireBody {
     /// The only limit of the connection.
     #[serde(default, deserialize_with = "optional")]
     rate_limit: Option<JsonObject<JsonLimit>>,
-    /// Several limits, all of which must have room for the request.
+    /// Several limits, all of which must have capacity for the request.
     #[serde(default, deserialize_with = "optional")]
     #[cfg_attr(feature = "openapi", schemars(length(min = 1, max = MAX_LIMITS)))]
     rate_limits: Option<Vec<JsonObject<JsonLimit>>>,
@@ -127,13 +127,13 @@ pub(super) struct AcquireBody {
     #[cfg_attr(feature = "openapi", schemars(with = "schema::Wait"))]
     max_wait_seconds: Option<f64>,
     /// Longest wait here. If the wait is longer, the request fails with 429, the reason `DEFERRED`
-    /// and a `ticket` for its place. Not allowed with `maxWaitSeconds`. Default: any wait.
+    /// and a `ticket` for its position. Not allowed with `maxWaitSeconds`. Default: any wait.
     #[serde(default, deserialize_with = "optional_seconds")]
     #[cfg_attr(feature = "openapi", schemars(with = "schema::Wait"))]
     defer_after_seconds: Option<f64>,
-    /// Ticket of a deferred request of this connection, whose place this request takes. The request
-    /// fails with 400 if the ticket is damaged, is for another connection, or is more than an hour
-    /// overdue.
+    /// Ticket of a deferred request of this connection, whose position this request takes. The
+    /// request fails with 400 if the ticket is damaged, is for another connection, or is more than
+    /// an hour overdue.
     #[serde(default, deserialize_with = "optional")]
     ticket: Option<String>,
 }

@@ -8,15 +8,15 @@ use crate::serving::HttpError;
 
 pub(super) const ROUTES: &[Route] = &[
     route! {
-        /// Get the page that shows the cluster in a browser.
+        /// Get the web UI.
         get "/ui", Nothing, file
     },
     route! {
-        /// Get the page that shows the cluster in a browser.
+        /// Get the web UI.
         get "/ui/", Nothing, file
     },
     route! {
-        /// Get a file of the page.
+        /// Get a file of the web UI.
         get "/ui/*", Nothing, file
     },
 ];
