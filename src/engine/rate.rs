@@ -184,7 +184,8 @@ impl RateLimit {
     #[doc(hidden)]
     #[must_use]
     pub fn is_unlimited(&self) -> bool {
-        Self::unlimited().is_ok_and(|unlimited| unlimited == *self)
+        self.request_count() == NonZeroU32::MAX
+            && Self::unlimited().is_ok_and(|unlimited| unlimited == *self)
     }
 
     const fn identity(&self) -> impl Ord + Hash + use<> {

@@ -40,9 +40,11 @@ pub struct Delayed {
 /// What the windows and buckets of a call need to know about its duration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct GuardTimes {
-    /// How long a caller may wait for its call to return before it reports the start. Zero if it
-    /// must not wait: a bucket does not refill until it knows the start.
-    pub report_within: Duration,
+    /// The longest guard that any limit can give to the call.
+    longest_guard: Duration,
+    /// The latest time for the report, which must arrive while the charge counts in every window.
+    /// Zero for a bucket, which does not refill until it knows the start.
+    report_deadline: Duration,
     /// The longest duration that counts fully even if the call is not [`Delayed`].
     pub covered: Duration,
     /// The shortest window.
@@ -53,16 +55,24 @@ impl GuardTimes {
     pub(crate) fn of(limit: &RateLimit) -> Self {
         let window = limit.window();
         if limit.algorithm().is_bucket() {
-            return Self { report_within: Duration::ZERO, covered: Duration::MAX, window };
+            let (longest_guard, report_deadline) = (Duration::ZERO, Duration::ZERO);
+            return Self { longest_guard, report_deadline, covered: Duration::MAX, window };
         }
         let covered = limit.configured_guard().map_or(limit.longest_guard(), |_| Duration::MAX);
-        Self { report_within: limit.delayed_guard(), covered, window }
+        Self { longest_guard: limit.delayed_guard(), report_deadline: window / 2, covered, window }
     }
 
-    /// The times for a call that is charged to two accounts.
+    /// How long a caller may wait for its call to return before the caller reports the start.
+    #[inline]
+    pub(crate) fn report_within(&self) -> Duration {
+        self.longest_guard.min(self.report_deadline)
+    }
+
+    /// The times for a call that is charged to two limits or accounts.
     pub(crate) fn and(self, other: Self) -> Self {
         Self {
-            report_within: self.report_within.min(other.report_within),
+            longest_guard: self.longest_guard.max(other.longest_guard),
+            report_deadline: self.report_deadline.min(other.report_deadline),
             covered: self.covered.min(other.covered),
             window: self.window.min(other.window),
         }
@@ -116,16 +126,8 @@ impl Limiter {
 
     /// `None` if no limit has a use for reports of calls.
     pub(crate) fn guard_times(&self) -> Option<GuardTimes> {
-        let windows = || self.limits().filter(RateLimit::is_window);
-        let mut times = windows().map(|limit| GuardTimes::of(&limit)).reduce(|one, other| {
-            let report_within = one.report_within.max(other.report_within);
-            GuardTimes { report_within, ..one.and(other) }
-        })?;
-        // The report must arrive while the charge still counts in the shortest window.
-        let has_bucket = windows().any(|limit| limit.algorithm().is_bucket());
-        let longest = if has_bucket { Duration::ZERO } else { times.window / 2 };
-        times.report_within = times.report_within.min(longest);
-        Some(times)
+        let windows = self.limits().filter(|limit| limit.is_window() && !limit.is_unlimited());
+        windows.map(|limit| GuardTimes::of(&limit)).reduce(GuardTimes::and)
     }
 }
 

@@ -203,7 +203,7 @@ impl<T> Assignment<'_, T> {
     /// Requests reports of the calls of the grants from `first_effect` on.
     fn request_reports(&mut self, charge: Charge, first_effect: usize, start_report: StartReport) {
         let Some(pending) = self.supply.pending_mut(charge) else { return };
-        let report_within = pending.times.report_within;
+        let report_within = pending.times.report_within();
         for effect in self.effects.get_mut(first_effect..).unwrap_or_default() {
             if let Effect::Grant { grant, scoping, .. } = effect {
                 let scopes = Scoping::scopes_of(scoping.as_ref()).iter();

@@ -80,7 +80,7 @@ impl Durations {
     ) -> Duration {
         // Only some callers wait longer for the end of a call, and equal calls must compare equal.
         let duration =
-            if duration < times.report_within { duration } else { CallReport::UNFINISHED };
+            if duration < times.report_within() { duration } else { CallReport::UNFINISHED };
         self.fastest = self.fastest.min(duration.into());
         self.missing_calls = self.missing_calls.saturating_sub(1);
         self.has_baseline |= self.missing_calls == 0;

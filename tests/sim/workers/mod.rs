@@ -31,7 +31,7 @@ fn call(number: u64, delay: u64, answer: u64) -> Call {
 /// Checks that the platform refuses nothing, however the limit is stated.
 #[track_caller]
 fn assert_covered(limit: RateLimit, run: impl Fn() -> Run) {
-    for change in Neutral::ALL {
+    for change in Neutral::ALL.into_iter().chain(Neutral::SHORT_GUARDS) {
         assert_eq!(change.apply(run()).finish().refused(limit), 0, "{limit}, {change:?}");
     }
 }

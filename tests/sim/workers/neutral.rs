@@ -25,6 +25,10 @@ pub enum Neutral {
     ScopeWithoutLimits,
     MillionPlaces,
     LimitsInAScope,
+    /// The gateway declares a placeholder for a scope or an upstream without limits.
+    UnlimitedScope,
+    UnlimitedConnection,
+    ScopeWithShortGuard,
 }
 
 impl Neutral {
@@ -35,6 +39,10 @@ impl Neutral {
         Self::MillionPlaces,
         Self::LimitsInAScope,
     ];
+
+    /// These add an account that needs no long guard itself.
+    pub const SHORT_GUARDS: [Self; 3] =
+        [Self::UnlimitedScope, Self::UnlimitedConnection, Self::ScopeWithShortGuard];
 
     pub fn apply(self, mut run: Run) -> Run {
         let mut limits: Vec<_> = run.limits.iter().copied().collect();
@@ -50,6 +58,17 @@ impl Neutral {
             Self::LimitsInAScope => {
                 scopes.push(Scope::new("all", limits.clone()).unwrap());
                 limits = vec![RateLimit::new(1_000_000, limits[0].window()).unwrap()];
+            }
+            Self::UnlimitedScope => {
+                scopes.push(Scope::new("all", [RateLimit::unlimited().unwrap()]).unwrap());
+            }
+            Self::UnlimitedConnection => {
+                scopes.push(Scope::new("all", limits).unwrap());
+                limits = vec![RateLimit::unlimited().unwrap()];
+            }
+            Self::ScopeWithShortGuard => {
+                let wide = RateLimit::new(1_000_000, limits[0].window()).unwrap();
+                scopes.push(Scope::new("all", [wide.with_guard(ms(20)).unwrap()]).unwrap());
             }
         }
         run.limits = Limits::new(limits).unwrap();
