@@ -7,16 +7,16 @@
  * the start. One execution of a job is a *run*, and has these steps:
  *
  * 1. The integration creates a `Job` and runs the user's code in the job's context. Requests of any
- *    client inherit the job's niceness, tenant, scopes and label, unless the caller sets these
- *    options.
+ *    client inherit the job's niceness, tenant and label, unless the caller sets these options.
+ *    The job's scopes are added to the scopes of the call.
  * 2. For each call, the integration chooses the *patience*: how long the request may wait at a node
  *    (`jobs/queue_state.ts`, `jobs/wait.ts`). A job has *begun* once a call was granted. A begun
  *    job normally waits in the worker, because another run would repeat the job's calls.
  * 3. If the wait would be longer, the node returns a deferral with a *ticket*, which preserves the
  *    queue position. The deferral is *imposed* if the caller has set neither `maxWaitSeconds` nor
  *    `deferAfterSeconds`. User code may swallow the unexpected error, so the layer records the
- *    deferral, and fails further calls locally with a copy of the error, an *echo*
- *    (`jobs/interruptions.ts`).
+ *    deferral, and can fail further calls locally with a copy of the error, an *echo*.
+ *    `jobs/interruptions.ts` keeps that record.
  * 4. The integration *hands the job back* to the job system with a delay and a *handover*: the
  *    tickets and other state for the next run (`jobs/handover.ts`).
  * 5. Estimates go stale, so the next run may start long before the job's turn. The run first sends

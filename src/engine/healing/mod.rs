@@ -10,8 +10,9 @@
 //! - The *records* are the addresses of all nodes according to DNS or Kubernetes. An address in the
 //!   records is *listed*. Mandates count majorities of listed addresses, not of Raft voters,
 //!   because the old and the new cluster share the records but have different voters.
-//! - An address is *cleared* if a recent ping shows that no node of another cluster runs there.
-//!   Any other address, such as a silent address, is *suspected*.
+//! - An address is *cleared* if a recent ping shows that no node of another cluster runs there,
+//!   or if its node is known to have ended. Any other address, such as a silent address, is
+//!   *suspected*.
 //! - The *ledger* is the replicated state: limits and charges. A *successor* is a new cluster that
 //!   inherits a ledger, or the node that founds such a cluster. An *empty* cluster has no ledger.
 //! - A *run* is the time that a node spends in one cluster. During a run, the node refuses the

@@ -98,7 +98,8 @@ impl Pace {
     }
 
     /// Corrects the charge at `stamp` by what its calls have not used, and by what they have used
-    /// beyond it. The charges of urgent requests have no part in the pace.
+    /// beyond it. A charge of only urgent requests has no part in the pace. In a mixed charge, the
+    /// corrections of all calls count.
     pub(super) fn correct(&mut self, now: LedgerTime, stamp: LedgerTime, unused: Cost, more: Cost) {
         for Paced { limit, next, recent } in &mut self.0 {
             let found = recent.binary_search_by_key(&stamp, |charge| charge.0).ok();

@@ -9,7 +9,8 @@
 //!    reset and a remainder that fit the limit's window and our own calls. A higher size must not
 //!    look like a burst budget, nor have capacity when the platform refuses a call.
 //! 3. **Other size.** While the budget in force is being reported, another size is a second budget,
-//!    unless that size takes over the count of our calls, as after a change of the plan.
+//!    unless that size takes over the count of our calls, as after a change of the plan. The stated
+//!    size, or else the larger size, has precedence.
 //! 4. **Sudden end.** A reading that unexpectedly leaves no capacity must come twice in a row, or
 //!    five times if its size is lower. A first reading with the stated size is exempt.
 //!

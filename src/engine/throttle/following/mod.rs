@@ -14,7 +14,8 @@
 //! capacity.
 //!
 //! A budget's size replaces the stated count. With `Authority::Restricts` the remainder can only
-//! delay calls, and with `Authority::Decides` the remainder also admits calls beyond that count.
+//! delay calls, and with `Authority::Decides` the remainder also admits calls beyond that count,
+//! within the bounds of `limiter::remainder`.
 //!
 //! Only the connection's owner has trackers. A new owner starts from the budgets in the ledger.
 

@@ -45,8 +45,8 @@
 //!
 //! Reserving at one gate while waiting at another could deadlock. As in lock ordering, all
 //! contenders pass their gates in one global order: pauses first, then from the longest window to
-//! the shortest. This order also keeps a contender from reserving quickly renewed capacity during a
-//! wait for a slower limit.
+//! the shortest, where the window of a pace is its interval. This order also keeps a contender from
+//! reserving quickly renewed capacity during a wait for a slower limit.
 //!
 //! A deferred request leaves the queue with a ticket, but stays in its lane. Around the due time,
 //! the ticket holder contends and reserves capacity, but gets no grant until the caller returns.
