@@ -10,7 +10,7 @@
 
 use std::time::Duration;
 
-use super::sliding_window::Split;
+use super::sliding_window::{SHORT_WINDOW, Split};
 use super::{LimitEntry, LimitState, Limiter};
 use crate::cost::Cost;
 use crate::grant::Charge;
@@ -47,6 +47,9 @@ pub(crate) struct GuardTimes {
     report_deadline: Duration,
     /// The longest duration that counts fully even if the call is not [`Delayed`].
     pub covered: Duration,
+    /// The steady guard of long windows, which move a charge to their history soon after its
+    /// delivery bound. Only a [`Delayed`] report can still extend the charge there.
+    pub long_window_guard: Duration,
     /// The shortest window.
     pub window: Duration,
 }
@@ -54,12 +57,16 @@ pub(crate) struct GuardTimes {
 impl GuardTimes {
     pub(crate) fn of(limit: &RateLimit) -> Self {
         let window = limit.window();
-        if limit.algorithm().is_bucket() {
-            let (longest_guard, report_deadline) = (Duration::ZERO, Duration::ZERO);
-            return Self { longest_guard, report_deadline, covered: Duration::MAX, window };
+        let is_bucket = limit.algorithm().is_bucket();
+        let steady =
+            (!is_bucket && limit.configured_guard().is_none()).then(|| limit.longest_guard());
+        Self {
+            longest_guard: if is_bucket { Duration::ZERO } else { limit.delayed_guard() },
+            report_deadline: if is_bucket { Duration::ZERO } else { window / 2 },
+            covered: steady.unwrap_or(Duration::MAX),
+            long_window_guard: steady.filter(|_| limit.span() > SHORT_WINDOW).unwrap_or_default(),
+            window,
         }
-        let covered = limit.configured_guard().map_or(limit.longest_guard(), |_| Duration::MAX);
-        Self { longest_guard: limit.delayed_guard(), report_deadline: window / 2, covered, window }
     }
 
     /// How long a caller may wait for its call to return before the caller reports the start.
@@ -74,6 +81,7 @@ impl GuardTimes {
             longest_guard: self.longest_guard.max(other.longest_guard),
             report_deadline: self.report_deadline.min(other.report_deadline),
             covered: self.covered.min(other.covered),
+            long_window_guard: self.long_window_guard.max(other.long_window_guard),
             window: self.window.min(other.window),
         }
     }

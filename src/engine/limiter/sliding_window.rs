@@ -31,7 +31,7 @@ use crate::time::{Moment, Nanos, TimeLine, nanos_of};
 pub const MAX_RUNS: usize = 1536;
 
 /// Windows up to this length free their memory soon and may use more of it.
-const SHORT_WINDOW: Duration = Duration::from_secs(60);
+pub(super) const SHORT_WINDOW: Duration = Duration::from_secs(60);
 
 /// The memory limits of a window.
 struct Bounds {

@@ -104,7 +104,8 @@ impl PendingCharge {
         self.lacks_duration |= duration.is_none();
         // A small excess is the jitter of answers, for which the steady guard has room.
         if let Some(returned_by) = returned_by
-            && excess.saturating_mul(4) > self.times.covered
+            && (excess.saturating_mul(4) > self.times.covered
+                || returned_by.min(self.times.long_window_guard) > self.charge.delivery)
         {
             self.record_delay(age.min(self.charge.delivery), returned_by, excess);
         }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use turnstile_engine::cost::Dimension;
-use turnstile_engine::rate::RateLimit;
+use turnstile_engine::rate::{Limits, RateLimit};
 
 use self::neutral::Neutral;
 use self::run::{Call, Run, Worker};
@@ -115,6 +115,19 @@ fn delayed_calls_with_prefetched_slots_are_covered() {
             )
         });
     }
+}
+
+/// The short delivery bound of the second lets the minute compress its charges before the reports.
+#[test]
+fn a_minute_keeps_its_steady_guard_beside_a_second() {
+    let minute = limit(600, 60);
+    let calls = (0..1_200).map(|n| {
+        let delay = if (300..400).contains(&n) { 650 } else { 1 };
+        Call { made_at: ms(50 * n), ..call(n, delay, 700 - delay) }
+    });
+    let mut run = Run::new(minute, calls);
+    run.limits = Limits::new([minute, limit(100, 1)]).unwrap();
+    assert_eq!(run.finish().refused(minute), 0);
 }
 
 #[test]
