@@ -1,9 +1,14 @@
 //! What a request states about itself, on its whole way from the caller to the owner's queue.
 
+use std::time::Duration;
+
 use crate::cost::Cost;
 use crate::label::Label;
-use crate::rate::{Limits, Niceness};
-use crate::scope::Scoping;
+use crate::rate::{Limits, Niceness, RateLimit};
+use crate::scope::{Scope, Scoping};
+
+/// Stands in for the bound of a request that states none, because another limit may have one.
+const UNSTATED_DELIVERY: Duration = Duration::from_secs(4);
 
 /// The part that a request has in a job, which may make many calls.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -37,4 +42,15 @@ pub struct Terms {
     pub scoping: Option<Scoping>,
     /// The caller's text for operators.
     pub label: Option<Label>,
+}
+
+impl Terms {
+    /// The shortest delivery bound of the stated limits. A router knows no other limits, so both
+    /// the router and the owner derive the rate of the router's heartbeats from this bound.
+    #[must_use]
+    pub fn stated_delivery_bound(&self) -> Duration {
+        let of_scopes = Scoping::scopes_of(self.scoping.as_ref()).iter().flat_map(Scope::limits);
+        let bounds = self.limits.iter().chain(of_scopes).map(RateLimit::delivery_bound);
+        bounds.filter(|bound| !bound.is_zero()).min().unwrap_or(UNSTATED_DELIVERY)
+    }
 }

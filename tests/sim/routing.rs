@@ -134,7 +134,7 @@ impl World {
             let Message { attempt, began_at } = call.attempts.next(&call.request);
             let routed = RoutedAcquire::new(&call.request, local, epoch, attempt, began_at);
             let end = &mut self.sessions.get_mut(&id).unwrap().at_router;
-            let at = end.open(Some(&routed.terms.limits), number);
+            let at = end.open(Some(&routed.terms), number);
             self.set_location(n, number, CallLocation::Remote(id, at));
             self.send_to_owner(id, Some((at, ToOwner::Acquire(routed))));
         }
@@ -211,9 +211,9 @@ impl World {
                 let grant = Grant { proposed_at: echoed.saturating_sub(age), ..grant };
                 if grant.is_expired(self.local(n)) {
                     self.recorder.coverage.expired_grants += 1;
-                    let limits = &self.calls[call].request.terms.limits;
+                    let terms = &self.calls[call].request.terms;
                     let end = &mut self.sessions.get_mut(&id).unwrap().at_router;
-                    end.reopen(number, Some(limits), call);
+                    end.reopen(number, Some(terms), call);
                     self.send_to_owner(id, Some((number, ToOwner::TooLate)));
                     self.end_unused_holds(call, &grant);
                 } else if let Some(latency) = self.try_start(call, &grant) {

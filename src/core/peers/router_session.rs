@@ -97,7 +97,7 @@ impl RouterSession {
         let (request, answer) = OpenRequest::of(acquire);
         let message = RouterPayload::Acquire(peer::to_acquire(acquire));
         let mut state = self.state.lock();
-        let number = state.requests.open(Some(&acquire.terms.limits), request);
+        let number = state.requests.open(Some(&acquire.terms), request);
         self.push(&mut state, number, message);
         (number, answer)
     }
@@ -163,7 +163,7 @@ impl RouterSession {
     ) -> oneshot::Receiver<OwnerReply> {
         let (request, answer) = OpenRequest::of(acquire);
         let mut state = self.state.lock();
-        state.requests.reopen(number, Some(&acquire.terms.limits), request);
+        state.requests.reopen(number, Some(&acquire.terms), request);
         self.push(&mut state, number, RouterPayload::TooLate(v1::RoutedEnd {}));
         answer
     }

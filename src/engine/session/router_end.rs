@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use crate::rate::{Limits, RateLimit};
+use crate::terms::Terms;
 
 /// How often a timestamp is sent while no acquire is open.
 const IDLE_STAMP_INTERVAL: Duration = Duration::from_secs(1);
@@ -27,20 +27,20 @@ impl<R> Default for RouterEnd<R> {
 
 impl<R> RouterEnd<R> {
     /// Opens a request, and returns its number. An ended session drops it.
-    pub fn open(&mut self, limits: Option<&Limits>, request: R) -> u64 {
+    pub fn open(&mut self, terms: Option<&Terms>, request: R) -> u64 {
         self.last_number += 1;
-        self.reopen(self.last_number, limits, request);
+        self.reopen(self.last_number, terms, request);
         self.last_number
     }
 
     /// Opens the request with this number again, because its slot arrived too late.
-    pub fn reopen(&mut self, number: u64, limits: Option<&Limits>, request: R) {
+    pub fn reopen(&mut self, number: u64, terms: Option<&Terms>, request: R) {
         if self.has_ended {
             return;
         }
-        let bounds = limits.into_iter().flat_map(Limits::iter).map(RateLimit::delivery_bound);
         let tightest = self.tightest_bound.filter(|_| !self.requests.is_empty());
-        self.tightest_bound = bounds.filter(|bound| !bound.is_zero()).chain(tightest).min();
+        self.tightest_bound =
+            terms.map(Terms::stated_delivery_bound).into_iter().chain(tightest).min();
         self.requests.insert(number, request);
     }
 
@@ -75,27 +75,50 @@ impl<R> RouterEnd<R> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cost::Cost;
+    use crate::rate::{Niceness, RateLimit};
+    use crate::scope::{Scope, Scoping};
+    use crate::terms::JobCall;
 
-    fn limits(delivery_millis: u64) -> Limits {
+    fn terms(delivery_millis: u64) -> Terms {
         let limit = RateLimit::new(10, Duration::from_secs(1)).unwrap();
-        Limits::new([limit.with_delivery_bound(Duration::from_millis(delivery_millis)).unwrap()])
-            .unwrap()
+        let limit = limit.with_delivery_bound(Duration::from_millis(delivery_millis)).unwrap();
+        Terms {
+            retryable: false,
+            job_call: JobCall::None,
+            niceness: Niceness::URGENT,
+            cost: Cost::ONE,
+            limits: limit.into(),
+            scoping: None,
+            label: None,
+        }
+    }
+
+    #[test]
+    fn timestamps_follow_the_delivery_bound_of_a_scope() {
+        let scope = Scope::new("channel", terms(100).limits.iter().copied()).unwrap();
+        let scoping = Scoping::new(vec![scope], None).unwrap();
+        for of_connection in [0, 3_000] {
+            let mut end = RouterEnd::default();
+            end.open(Some(&Terms { scoping: scoping.clone(), ..terms(of_connection) }), ());
+            assert_eq!(end.stamp_interval(), Duration::from_millis(25));
+        }
     }
 
     #[test]
     fn timestamps_follow_the_tightest_delivery_bound_of_all_open_requests() {
         let mut end = RouterEnd::default();
         assert_eq!(end.stamp_interval(), IDLE_STAMP_INTERVAL);
-        let first = end.open(Some(&limits(100)), "first");
+        let first = end.open(Some(&terms(100)), "first");
         assert_eq!(end.stamp_interval(), Duration::from_millis(25));
-        let second = end.open(Some(&limits(20)), "second");
+        let second = end.open(Some(&terms(20)), "second");
         assert_eq!(end.stamp_interval(), Duration::from_millis(5));
         assert_eq!((end.close(first), end.close(second)), (Some("first"), Some("second")));
         assert_eq!(end.stamp_interval(), IDLE_STAMP_INTERVAL);
-        end.open(Some(&limits(60)), "third");
+        end.open(Some(&terms(60)), "third");
         end.open(None, "without a limit");
         assert_eq!(end.stamp_interval(), Duration::from_millis(15));
-        end.reopen(second, Some(&limits(20)), "second");
+        end.reopen(second, Some(&terms(20)), "second");
         assert_eq!(end.stamp_interval(), Duration::from_millis(5));
         assert_eq!(end.end(), ["second", "third", "without a limit"]);
     }

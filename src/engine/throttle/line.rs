@@ -427,7 +427,9 @@ pub(super) fn is_absent<T>(
     delivery: Duration,
     is_present: &impl Fn(&T, Duration) -> bool,
 ) -> bool {
-    !delivery.is_zero() && !is_present(&waiter.reply, delivery / SILENCES_PER_DELIVERY)
+    let is_silent = |bound| !is_present(&waiter.reply, bound / SILENCES_PER_DELIVERY);
+    // A healthy router is silent for longer if the bound comes from a limit that it does not know.
+    !delivery.is_zero() && is_silent(delivery) && is_silent(waiter.terms.stated_delivery_bound())
 }
 
 fn exceeded<T>(limiter: &Limiter, waiter: &Waiter<T>) -> Option<RateLimit> {

@@ -172,3 +172,18 @@ fn without_a_delivery_bound_no_request_is_suspended() {
         (10_000, charged(1), &[Release(1)]),
     ]);
 }
+
+#[test]
+fn a_caller_is_not_suspended_by_the_delivery_bound_of_other_callers() {
+    let mut owner = Owner::new();
+    let mut hourly = wait(1);
+    hourly.terms.limits = RateLimit::new(1_000, Duration::from_secs(3_600)).unwrap().into();
+    owner.expect(&[
+        (0, waiting(90), &[demands(1)]),
+        (0, charged(1), &[Release(90)]),
+        (1, In::Silent(&[1]), &[]),
+        (2, acquire(hourly), &[demands(1)]),
+        (2, charged(1), &[Release(1)]),
+    ]);
+    assert_eq!(owner.grants[&1].charge.delivery, ms(100));
+}
