@@ -148,6 +148,10 @@ fn the_settings_file_lets_limits_and_upstreams_follow() {
         url = "https://crm.example.com"
         rate_limits = ["9/1m", "2:concurrent"]
         follow = true
+        [upstreams.berlin]
+        preset = "hubspot"
+        rate_limits = ["190/10s", "625000/calendar-day:zone=Europe/Berlin"]
+        follow = true
         [upstreams.preset]
         preset = "hubspot"
         follow = true
@@ -161,6 +165,7 @@ fn the_settings_file_lets_limits_and_upstreams_follow() {
         ("limits get test/source", json!([{ "source": "ietf" }])),
         ("limits get test/table", json!([{ "upTo": 9 }])),
         ("upstreams get own", json!([{}, null])),
+        ("upstreams get berlin", sources.clone()),
         ("upstreams get preset", sources),
     ] {
         wait_until(command, || node.run(&words(command)).code == Some(0));

@@ -2,11 +2,27 @@
 
 use std::time::{Duration, Instant};
 
+use serde_json::{Value, json};
+
 use super::node::{Gateway, limit};
 use super::upstream::{Reply, Upstream};
 
 #[tokio::test]
 async fn a_call_that_a_busy_process_delays_counts_until_its_answer() {
+    assert_counts_until_its_answer(limit(1, Duration::from_secs(4))).await;
+}
+
+#[tokio::test]
+async fn the_stated_guard_of_another_limit_does_not_shorten_the_default_guard() {
+    let limits = json!([
+        { "requestCount": 1, "windowSeconds": 4 },
+        { "requestCount": 100, "windowSeconds": 10, "guardSeconds": 0.3 },
+    ]);
+    assert_counts_until_its_answer(json!({ "rateLimits": limits })).await;
+}
+
+/// `definition` allows one call in 4 s.
+async fn assert_counts_until_its_answer(definition: Value) {
     const STALL: Duration = Duration::from_millis(800);
     // The gateway shares this thread, so it cannot know when in the stall its call has arrived.
     let upstream = Upstream::start(|_, number| {
@@ -17,7 +33,7 @@ async fn a_call_that_a_busy_process_delays_counts_until_its_answer() {
         Reply::ok("")
     })
     .await;
-    let gateway = Gateway::start(&upstream, limit(1, Duration::from_secs(4))).await;
+    let gateway = Gateway::start(&upstream, definition).await;
     let began = Instant::now();
     for _ in 0..2 {
         assert_eq!(gateway.get("/proxy/u/call").await.status, 200);

@@ -218,7 +218,7 @@ fn wanted(
     for scope in Scoping::scopes_of(scoping.as_ref()) {
         limits.to_mut().extend(scope.limits());
     }
-    let addressed = Addressed { key: &key, path: &route.rest, headers, limits: &limits };
+    let addressed = Addressed { key: &key, path: &route.rest, headers, limits: &limits, niceness };
     let charge = content.charge(gateway, reader, addressed);
     record.settlement = charge.settlement;
     let cost = matched.map_or((1, charge.tokens), |matched| matched.route.charge(charge.tokens));

@@ -87,12 +87,14 @@ impl Call {
         Ok(Some(Sent { answer, began_after }))
     }
 
-    /// Whether a limit of the upstream has a guard of its own, which counts in full for each call.
+    /// Whether a stated guard counts in full. A window with the default guard rules that out,
+    /// because such a window needs the duration of the call.
     fn states_guard(&self) -> bool {
         let scopes = Scoping::scopes_of(self.wanted.scoping.as_ref());
-        let mut limits =
-            self.wanted.connection.limits().iter().chain(scopes.iter().flat_map(Scope::limits));
-        limits.any(|limit| limit.configured_guard().is_some_and(|guard| !guard.is_zero()))
+        let limits =
+            || self.wanted.connection.limits().iter().chain(scopes.iter().flat_map(Scope::limits));
+        limits().any(|limit| limit.configured_guard().is_some_and(|guard| !guard.is_zero()))
+            && !limits().any(|limit| limit.is_window() && limit.configured_guard().is_none())
     }
 
     /// Returns the slot of a request that was not processed, and gives it its former place.

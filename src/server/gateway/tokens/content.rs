@@ -14,7 +14,7 @@ use super::settlement::Settlement;
 use super::unsettled::OpenCall;
 use crate::engine::cost::TokenEstimate;
 use crate::engine::key::ConnectionKey;
-use crate::engine::rate::RateLimit;
+use crate::engine::rate::{Niceness, RateLimit};
 use crate::gateway::request::body::Reach;
 use crate::gateway::request::connection::credential;
 use crate::gateway::{Gateway, TokenAccounting, Upstream};
@@ -50,6 +50,7 @@ pub(in crate::gateway) struct Addressed<'a> {
     pub path: &'a str,
     pub headers: &'a HeaderMap,
     pub limits: &'a [RateLimit],
+    pub niceness: Niceness,
 }
 
 impl<'a> Content<'a> {
@@ -114,8 +115,14 @@ impl<'a> Content<'a> {
             return Charge { tokens, ..Charge::default() };
         };
         let usual_output = self.upstream.output_estimate;
-        let estimate =
-            Estimate::new(reader.demand(), operation, accounting, usual_output, request.limits);
+        let estimate = Estimate::new(
+            reader.demand(),
+            operation,
+            accounting,
+            usual_output,
+            request.limits,
+            request.niceness,
+        );
         let prefixes = reader.prefixes();
         let prompt = (!prefixes.is_empty()).then(|| {
             // Models and accounts have separate caches, even if they share a queue.

@@ -5,7 +5,7 @@ use axum::http::StatusCode;
 use super::Operation;
 use super::usage::Report;
 use crate::engine::cost::{Cost, TokenEstimate};
-use crate::engine::rate::RateLimit;
+use crate::engine::rate::{Niceness, RateLimit};
 use crate::gateway::TokenAccounting;
 
 /// The tokens that a request states or implies.
@@ -27,7 +27,7 @@ pub(super) struct Estimate {
     demand: Demand,
     /// The output tokens of an answer that has no stated maximum.
     usual_output: u64,
-    /// The most that fits in a window of each limit.
+    /// The most that fits in a window of each limit, beside its reserve.
     ceiling: Cost,
 }
 
@@ -38,12 +38,15 @@ impl Estimate {
         accounting: TokenAccounting,
         usual_output: u32,
         limits: &[RateLimit],
+        niceness: Niceness,
     ) -> Self {
         if operation != Operation::Generates {
             demand.answers = 0;
         }
         let ceiling = limits.iter().fold(Cost::MAX, |ceiling, limit| {
-            ceiling.min(Cost::MAX.with(limit.dimension(), limit.highest_count().into()))
+            let reserve = limit.headroom().kept_from(niceness);
+            let most = u64::from(limit.highest_count()).saturating_sub(reserve);
+            ceiling.min(Cost::MAX.with(limit.dimension(), most))
         });
         Self { accounting, demand, usual_output: usual_output.into(), ceiling }
     }

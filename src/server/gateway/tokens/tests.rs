@@ -16,7 +16,7 @@ use super::estimate::Estimate;
 use super::request::{Received, RequestReader};
 use super::usage::{Report, Usage, UsageReader};
 use crate::engine::cost::{Cost, Dimension, TokenEstimate};
-use crate::engine::rate::RateLimit;
+use crate::engine::rate::{Niceness, RateLimit};
 use crate::gateway::TokenAccounting;
 
 const ACCOUNTINGS: [TokenAccounting; 3] =
@@ -42,7 +42,7 @@ fn read(body: &[u8]) -> RequestReader {
 
 /// The estimate without limits, for 1000 output tokens if no maximum is stated.
 fn estimate_of(request: &RequestReader, accounting: TokenAccounting) -> Estimate {
-    Estimate::new(request.demand(), Operation::Generates, accounting, 1000, &[])
+    Estimate::new(request.demand(), Operation::Generates, accounting, 1000, &[], Niceness::URGENT)
 }
 
 fn estimate(body: &[u8], accounting: TokenAccounting) -> TokenEstimate {
@@ -116,8 +116,24 @@ fn an_estimate_above_a_window_is_the_window() {
         |count, dimension| RateLimit::new(count, minute).map(|limit| limit.counting(dimension));
     let limits = [limit(1, Dimension::Units).unwrap(), limit(700, Dimension::Tokens).unwrap()];
     let body = read(br#"{"max_tokens": 9e9, "n": 3, "max_output_tokens": 400}"#);
-    let whole =
-        Estimate::new(body.demand(), Operation::Generates, TokenAccounting::Azure, 1000, &limits)
-            .charge(0);
+    let whole = Estimate::new(
+        body.demand(),
+        Operation::Generates,
+        TokenAccounting::Azure,
+        1000,
+        &limits,
+        Niceness::URGENT,
+    )
+    .charge(0);
     assert_eq!(whole, TokenEstimate { tokens: Some(700), input: Some(1), output: Some(1200) });
+}
+
+#[test]
+fn an_estimate_leaves_the_reserve_that_binds_its_call() {
+    let limits = ["700/1m:tokens:reserve=70".parse().unwrap()];
+    let (demand, azure) = (read(br#"{"max_tokens": 9000}"#).demand(), TokenAccounting::Azure);
+    let tokens = [0, 3].map(Niceness::new).map(|niceness| {
+        Estimate::new(demand, Operation::Generates, azure, 1000, &limits, niceness).charge(0).tokens
+    });
+    assert_eq!(tokens, [Some(700), Some(630)]);
 }
