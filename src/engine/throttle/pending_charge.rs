@@ -102,10 +102,11 @@ impl PendingCharge {
         self.latest = self.latest.max(Some(age));
         self.returned_by = self.returned_by.max(returned_by);
         self.lacks_duration |= duration.is_none();
+        let guarded_until = age.min(self.charge.delivery) + self.times.long_window_guard;
         // A small excess is the jitter of answers, for which the steady guard has room.
         if let Some(returned_by) = returned_by
             && (excess.saturating_mul(4) > self.times.covered
-                || returned_by.min(self.times.long_window_guard) > self.charge.delivery)
+                || returned_by.min(guarded_until) > self.charge.delivery)
         {
             self.record_delay(age.min(self.charge.delivery), returned_by, excess);
         }
