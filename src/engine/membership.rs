@@ -88,6 +88,9 @@ pub struct NodeObservation {
     pub is_caught_up: bool,
     /// Whether it has stored the entry with the current replicas. Only meaningful for a replica.
     pub has_newest_replicas: bool,
+    /// Whether the node may own connections. A node with a slow or hung disk is marked down, but
+    /// under a light load its log still counts as caught up.
+    pub is_in_ring: bool,
     /// Where it runs.
     pub site: Site,
 }
@@ -161,6 +164,17 @@ impl Planner<'_> {
         self.seen.get(&node).is_some_and(|seen| seen.is_leaving)
     }
 
+    fn is_in_ring(&self, node: NodeId) -> bool {
+        self.seen.get(&node).is_some_and(|seen| seen.is_in_ring)
+    }
+
+    /// The best learner to join `voters`. A learner that is marked down is the last resort.
+    fn next_voter(&self, voters: &BTreeSet<NodeId>) -> Option<NodeId> {
+        let ready = || self.ready_learners().filter(|learner| !voters.contains(learner));
+        let healthy = ready().filter(|learner| self.is_in_ring(*learner));
+        self.farthest(healthy, voters).or_else(|| self.farthest(ready(), voters))
+    }
+
     /// Whether a node counts as a replica: neither silent for too long nor leaving.
     fn is_staying(&self, node: NodeId) -> bool {
         !self.is_silent(node, REPLACED_AFTER) && !self.is_leaving(node)
@@ -210,7 +224,7 @@ impl Planner<'_> {
             let stays = |node: &NodeId| *node != voter || voter == self.own;
             let mut rest: BTreeSet<_> =
                 self.replicas.voters.iter().copied().filter(stays).collect();
-            rest.insert(self.farthest(self.ready_learners(), &rest)?);
+            rest.insert(self.next_voter(&rest)?);
             let there = rest.iter().filter(|node| self.is_present(**node)).count();
             (there > rest.len() / 2).then_some(MembershipChange::SetVoters(rest))
         })
@@ -237,9 +251,7 @@ impl Planner<'_> {
     fn add_voters(&self) -> Option<MembershipChange> {
         let mut voters = self.replicas.voters.clone();
         while voters.len() < VOTERS {
-            let ready = self.ready_learners().filter(|learner| !voters.contains(learner));
-            let next = self.farthest(ready, &voters)?;
-            voters.insert(next);
+            voters.insert(self.next_voter(&voters)?);
         }
         (voters != self.replicas.voters).then_some(MembershipChange::SetVoters(voters))
     }

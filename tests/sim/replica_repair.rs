@@ -82,6 +82,7 @@ impl World {
             is_leaving: node.status.is_leaving,
             is_caught_up: true,
             has_newest_replicas: true,
+            is_in_ring: true,
             site: Default::default(),
         };
         let others = node.observed.iter().map(|(&other, observation)| {
@@ -90,6 +91,7 @@ impl World {
                 is_leaving: observation.status.is_leaving,
                 is_caught_up: is_caught_up(node.log.lag_of(other)),
                 has_newest_replicas: node.log.has_newest_configuration(other),
+                is_in_ring: node.ledger.members().any(|it| it.node == self.nodes[other].id),
                 site: Default::default(),
             };
             (self.nodes[other].id, seen)

@@ -83,6 +83,7 @@ fn seen(peers: &Peers, consensus: &Consensus) -> BTreeMap<NodeId, NodeObservatio
         is_leaving: peers.status().is_leaving,
         is_caught_up: true,
         has_newest_replicas: true,
+        is_in_ring: true,
         site: site(peers.node()),
     };
     let mut seen = BTreeMap::from([(peers.node(), own)]);
@@ -90,6 +91,7 @@ fn seen(peers: &Peers, consensus: &Consensus) -> BTreeMap<NodeId, NodeObservatio
     let mut all: Vec<_> =
         peers.observations().filter(|peer| peer.cluster == Some(cluster)).collect();
     all.sort_by_key(|peer| peer.at);
+    let members = consensus.ledger().members();
     // A node that does not know the ledger's level can't keep the log.
     let level = consensus.ledger().level();
     for peer in all.into_iter().filter(|peer| peer.status.newest_level >= level) {
@@ -99,6 +101,7 @@ fn seen(peers: &Peers, consensus: &Consensus) -> BTreeMap<NodeId, NodeObservatio
             is_leaving: peer.status.is_leaving,
             is_caught_up: consensus.is_caught_up(node),
             has_newest_replicas: consensus.has_newest_replicas(node),
+            is_in_ring: members.contains(&peer.incarnation),
             site: site(node),
         };
         if !(peers.is_closed() && peers.role_of(node) == Role::Observer) {

@@ -57,6 +57,7 @@ pub fn next_step(
 }
 
 /// Chooses the next leader: a voter that is present, stays, has caught up, and passes `is_fit`.
+/// A voter that is marked down is the last resort.
 #[must_use]
 pub fn next_leader(
     own: NodeId,
@@ -66,7 +67,8 @@ pub fn next_leader(
 ) -> Option<NodeId> {
     let planner = Planner { own, replicas, seen };
     let is_caught_up = |node| seen.get(&node).is_some_and(|seen| seen.is_caught_up);
-    replicas.voters.iter().copied().find(|&voter| {
+    let candidates = replicas.voters.iter().copied().filter(|&voter| {
         voter != own && planner.is_eligible(voter) && is_caught_up(voter) && is_fit(voter)
-    })
+    });
+    candidates.min_by_key(|voter| !planner.is_in_ring(*voter))
 }

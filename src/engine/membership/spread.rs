@@ -66,7 +66,8 @@ impl Planner<'_> {
         if !is_calm {
             return None;
         }
-        let best = self.ready_learners().filter_map(|node| self.better_voters_with(node)).min();
+        let healthy = self.ready_learners().filter(|node| self.is_in_ring(*node));
+        let best = healthy.filter_map(|node| self.better_voters_with(node)).min();
         if let Some((_, voters)) = best {
             return Some(MembershipChange::MoveVote(voters));
         }
@@ -99,6 +100,7 @@ mod tests {
                 is_leaving: false,
                 is_caught_up: true,
                 has_newest_replicas: true,
+                is_in_ring: true,
                 site: Site { machine: place(1), zone: place(2) },
             };
             seen.insert(node, observation);

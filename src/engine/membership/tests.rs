@@ -20,6 +20,7 @@ fn planned(
                 is_leaving: leaving.contains(&node),
                 is_caught_up: true,
                 has_newest_replicas: true,
+                is_in_ring: true,
                 site: Site::default(),
             },
         )
@@ -137,6 +138,7 @@ fn a_learner_that_has_not_caught_up_does_not_become_a_voter() {
         is_leaving: false,
         is_caught_up,
         has_newest_replicas: true,
+        is_in_ring: true,
         site: Site::default(),
     };
     let replicas = Replicas { voters: nodes(&[1, 2]), learners: nodes(&[3]) };
@@ -159,10 +161,35 @@ fn the_quorum_shrinks_only_to_voters_that_have_confirmed_the_last_change() {
             is_leaving,
             is_caught_up: true,
             has_newest_replicas,
+            is_in_ring: true,
             site: Site::default(),
         };
         let seen = BTreeMap::from([(NodeId::new(2), seen(true)), (NodeId::new(3), seen(false))]);
         plan(NodeId::new(1), &replicas, &seen)
     };
     assert_eq!((planned(false), planned(true)), (None, set(&[1, 3])));
+}
+
+#[test]
+fn a_node_that_is_marked_down_leads_or_votes_only_if_no_other_can() {
+    let (own, replicas) =
+        (NodeId::new(1), Replicas { voters: nodes(&[1, 2, 3]), learners: nodes(&[4, 5]) });
+    let seen = |down: &[u64], leaving| {
+        let observation = |node| NodeObservation {
+            silent_for: Duration::ZERO,
+            is_leaving: node == leaving,
+            is_caught_up: true,
+            has_newest_replicas: true,
+            is_in_ring: !down.contains(&node),
+            site: Site::default(),
+        };
+        (1..=5).map(|node| (NodeId::new(node), observation(node))).collect::<BTreeMap<_, _>>()
+    };
+    for (down, leader, voter) in [(&[2, 4][..], 3, 5), (&[3, 5], 2, 4), (&[2, 3, 4, 5], 2, 4)] {
+        assert_eq!(
+            next_leader(own, &replicas, &seen(down, 1), |_| true),
+            Some(NodeId::new(leader))
+        );
+        assert_eq!(plan(own, &replicas, &seen(down, 3)), set(&[1, 2, voter]));
+    }
 }

@@ -310,6 +310,7 @@ impl Fleet {
                 is_leaving,
                 is_caught_up,
                 has_newest_replicas: has_log,
+                is_in_ring: true,
                 site: Default::default(),
             };
             (report.incarnation.node, seen)
