@@ -1,4 +1,4 @@
-//! The default guard of forwarded calls.
+//! The guard of forwarded calls.
 
 use std::time::{Duration, Instant};
 
@@ -19,6 +19,22 @@ async fn the_stated_guard_of_another_limit_does_not_shorten_the_default_guard() 
         { "requestCount": 100, "windowSeconds": 10, "guardSeconds": 0.3 },
     ]);
     assert_counts_until_its_answer(json!({ "rateLimits": limits })).await;
+}
+
+#[tokio::test]
+async fn a_stated_guard_counts_in_full_beside_a_default_guard() {
+    let limits = json!([
+        { "requestCount": 1, "windowSeconds": 2, "guardSeconds": 0.9 },
+        { "requestCount": 100, "windowSeconds": 60 },
+    ]);
+    let upstream = Upstream::start(|_, _| Reply::ok("")).await;
+    let gateway = Gateway::start(&upstream, json!({ "rateLimits": limits })).await;
+    let began = Instant::now();
+    for _ in 0..2 {
+        assert_eq!(gateway.get("/proxy/u/call").await.status, 200);
+    }
+    let second_after = upstream.seen()[1].at - began;
+    assert!(second_after >= Duration::from_millis(2_900), "{second_after:?}");
 }
 
 /// `definition` allows one call in 4 s.

@@ -10,6 +10,7 @@ use futures_util::future::OptionFuture;
 use super::Call;
 use crate::client::{AcquireError, PermitRef};
 use crate::clock;
+use crate::engine::rate::RateLimit;
 use crate::engine::scope::{Scope, Scoping};
 use crate::engine::ticket::Ticket;
 use crate::gateway::client::{Origin, PROXY_CREDENTIALS, PooledConnection, SendError, Unprocessed};
@@ -59,8 +60,11 @@ impl Call {
             }
         });
         let sent = match permit {
-            Some(permit) if self.states_guard() => permit.run(sending).await,
-            Some(permit) => permit.run_timed(sending, |sent| matches!(sent, Ok(Ok(_)))).await,
+            Some(permit) => {
+                permit
+                    .run_timed(sending, self.stated_guard(), |sent| matches!(sent, Ok(Ok(_))))
+                    .await
+            }
             None => sending.await,
         };
         let response = match sent? {
@@ -87,14 +91,13 @@ impl Call {
         Ok(Some(Sent { answer, began_after }))
     }
 
-    /// Whether a stated guard counts in full. A window with the default guard rules that out,
-    /// because such a window needs the duration of the call.
-    fn states_guard(&self) -> bool {
+    /// The longest guard that the upstream states for this call. A stated guard counts in full,
+    /// because a platform may count a call only after its response has begun.
+    fn stated_guard(&self) -> Duration {
         let scopes = Scoping::scopes_of(self.wanted.scoping.as_ref());
         let limits =
-            || self.wanted.connection.limits().iter().chain(scopes.iter().flat_map(Scope::limits));
-        limits().any(|limit| limit.configured_guard().is_some_and(|guard| !guard.is_zero()))
-            && !limits().any(|limit| limit.is_window() && limit.configured_guard().is_none())
+            self.wanted.connection.limits().iter().chain(scopes.iter().flat_map(Scope::limits));
+        limits.filter_map(RateLimit::configured_guard).max().unwrap_or_default()
     }
 
     /// Returns the slot of a request that was not processed, and gives it its former place.
