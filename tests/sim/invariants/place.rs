@@ -1,7 +1,7 @@
 //! Tickets: a request that comes back with one has a place before all that arrived after it was
 //! deferred. With `order`, it is then also granted before them.
 
-use turnstile_engine::grant::Grant;
+use turnstile_engine::grant::{ArrivalNumber, Grant};
 
 use crate::sim::call::Call;
 use crate::sim::world::World;
@@ -22,9 +22,12 @@ pub fn check(world: &World) -> Option<String> {
         let (since, own) = (holder.deferred_at?, grant_of(holder)?);
         let later = newcomers().filter(|it| it.connection == holder.connection && it.began > since);
         // A request that is sent again takes its number from the waiters of its own niceness. So
-        // the number says nothing about other priorities, or about requests that have left.
+        // the number says nothing about other priorities, or about requests that have left. If
+        // all waiters are younger, the request has no number, and passes tickets as I3 allows.
         let is_rival = |other: &Grant| {
-            other.niceness == own.niceness && other.requeued_at.get() < own.grant_number.get()
+            other.arrival != ArrivalNumber::NONE
+                && other.niceness == own.niceness
+                && other.requeued_at.get() < own.grant_number.get()
         };
         let before = later.filter_map(grant_of).filter(is_rival).find(|other| {
             other.owner_generation == own.owner_generation && other.arrival < own.arrival
