@@ -283,7 +283,7 @@ impl Sequence {
 }
 
 /// Identifies slots in the ledger. A refund names the charge whose slots it gives back.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Charge {
     /// Ledger time of the entry that charged the slots.

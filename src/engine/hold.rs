@@ -55,22 +55,14 @@ pub enum ReturnedPlaces {
     /// The slots have none.
     #[default]
     None,
-    /// So many places that no request has got.
+    /// So many places that no request has got. Only previous releases propose this: see
+    /// `SlotReturn::unused`.
     Unused(u32),
     /// The place of the grant with this number.
     Of(GrantNumber),
 }
 
 impl ReturnedPlaces {
-    /// All that is left of the places of a charge.
-    #[must_use]
-    pub const fn unused(left: Option<Places>) -> Self {
-        match left {
-            Some(Places { count: count @ 1.., .. }) => Self::Unused(count),
-            Some(_) | None => Self::None,
-        }
-    }
-
     /// The holds whose ends free these places of the charge at `stamp`. Places that no request has
     /// got take numbers that no owner ever draws.
     pub fn ids(self, stamp: LedgerTime) -> impl Iterator<Item = HoldId> {

@@ -307,6 +307,7 @@ fn adjust(
         Adjustment::Penalize(pause) => now + *pause,
         Adjustment::Pause => LedgerTime::END,
         Adjustment::EndHold(_) | Adjustment::Renew(_) => panic!("no call has a hold here"),
+        Adjustment::Report(_) => panic!("owners report with their proposals here"),
     };
     connection.pause(pauses_until);
     assert_eq!(*result, AdjustmentOutcome::Paused { until: pauses_until });

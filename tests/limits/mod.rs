@@ -13,6 +13,7 @@ mod fate;
 mod ledger;
 mod ledger_oracle;
 mod long_windows;
+mod moves;
 mod progress;
 mod queue;
 mod scoped_oracle;

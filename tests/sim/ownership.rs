@@ -16,6 +16,7 @@ use turnstile_engine::shard::{Effect, NodeView, Shard, ShardConfig};
 use turnstile_engine::throttle::{LedgerClock, Refusal, ThrottleConfig};
 use turnstile_engine::time::{LedgerTime, Timestamp};
 
+use crate::sim::holders::Sent;
 use crate::sim::session::{Reply, ReplyTarget, ToRouter};
 use crate::sim::world::{Event, World};
 
@@ -254,6 +255,12 @@ impl World {
             }
             Effect::Refuse { reply, refusal } => self.refuse(n, reply, refusal),
             Effect::EndHold { key, id } => self.end_unused_hold(key, id),
+            Effect::ReportCalls(reports) => {
+                for (key, adjustment) in reports {
+                    let keys = vec![key];
+                    self.send_adjustment(&Sent { holder: None, keys, adjustment, at: self.now });
+                }
+            }
             Effect::TooManyKeys { .. } => panic!("no run has that many keys"),
             Effect::LimitsDiffer { .. } | Effect::Moved { .. } => {}
         }
@@ -298,9 +305,10 @@ impl World {
         let Some(session) = self.sessions.get_mut(&id) else { return false };
         let end = &mut session.at_owner;
         let Some(Replied::Acquire(open)) = end.on_reply(number) else { return false };
+        let stated_bound = open.acquire.terms.stated_delivery_bound();
         end.grant(number, open, (shard, grant));
         let silent_for = Duration::from_nanos(self.now - session.heard_at);
-        self.recorder.check_presence(silent_for, &grant);
+        self.recorder.check_presence(silent_for, stated_bound, &grant);
         let echoed = Timestamp::from_nanos(end.router_shows(local));
         let age = local.saturating_since(grant.proposed_at);
         self.send_to_router(id, ToRouter::Granted { number, grant, echoed, age });

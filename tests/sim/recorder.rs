@@ -184,10 +184,11 @@ impl Recorder {
         }
     }
 
-    /// Records a slot for a router that had been silent for longer than the slot may take to it.
-    pub fn check_presence(&mut self, silent_for: Duration, grant: &Grant) {
+    /// Records a slot for a router that had been silent for longer than the slot may take to it,
+    /// and for longer than the heartbeats allow that follow from the bound of its own limits.
+    pub fn check_presence(&mut self, silent_for: Duration, stated_bound: Duration, grant: &Grant) {
         let delivery = grant.charge.delivery;
-        if !delivery.is_zero() && silent_for > delivery.max(TIMER_DELAY) {
+        if !delivery.is_zero() && silent_for > delivery.max(stated_bound / 2).max(TIMER_DELAY) {
             let what = format!("granted to a router that was silent for {silent_for:?}: {grant:?}");
             self.granted_to_silent.get_or_insert(what);
         }

@@ -15,8 +15,8 @@ use turnstile_engine::grant::{
 use turnstile_engine::hold::HoldId;
 use turnstile_engine::key::ConnectionKey;
 use turnstile_engine::ledger::{
-    Batch, BatchNumber, Command, CommandOutcome, Ledger, LedgerEntry, Level, Policies, Proposal,
-    Verdict,
+    Adjustment, Batch, BatchNumber, Command, CommandOutcome, Ledger, LedgerEntry, Level, Policies,
+    Proposal, Verdict,
 };
 use turnstile_engine::limiter::Limiter;
 use turnstile_engine::rate::{Limits, Niceness, RateLimit};
@@ -128,6 +128,8 @@ pub(crate) struct Owner {
     pub(crate) answers: Vec<(usize, Result<Grant, Refusal>)>,
     /// The holds that the shard has left to the next owner.
     pub(crate) ended_holds: Vec<(ConnectionKey, HoldId)>,
+    /// What the shard has told the next owner about slow calls.
+    pub(crate) passed_reports: Vec<(ConnectionKey, Adjustment)>,
     /// Each proposal with the times at which it was made and will be committed.
     in_flight: VecDeque<(Proposal, Timestamp, Timestamp)>,
     entries: u64,
@@ -156,6 +158,7 @@ impl Owner {
             commit_delay: Duration::ZERO,
             answers: Vec::new(),
             ended_holds: Vec::new(),
+            passed_reports: Vec::new(),
             in_flight: VecDeque::new(),
             entries: 1,
         }
@@ -223,10 +226,17 @@ impl Owner {
                     self.answers.push((reply.number, Err(refusal)));
                 }
                 Effect::EndHold { key, id } => self.ended_holds.push((key, id)),
+                Effect::ReportCalls(reports) => self.passed_reports.extend(reports),
                 Effect::TooManyKeys { .. } => panic!("more than {BOUND} keys"),
                 Effect::LimitsDiffer { .. } | Effect::Moved { .. } => {}
             }
         }
+    }
+
+    /// Applies the oldest proposal in flight, and loses the verdict.
+    #[allow(dead_code, reason = "benchmarks do not need it")]
+    pub(crate) fn commit_unanswered(&mut self) {
+        self.commit(self.in_flight[0].0.clone());
     }
 
     /// Takes the node out of the ring, so that its connection moves away.

@@ -229,6 +229,7 @@ impl PermitRef {
             | AdjustmentOutcome::Resumed
             | AdjustmentOutcome::HoldEnded(_)
             | AdjustmentOutcome::Renewed(_)
+            | AdjustmentOutcome::Reported(_)
             | AdjustmentOutcome::Released { .. } => None,
         });
         // The connection and its scopes may count different kinds of tokens.

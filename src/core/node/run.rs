@@ -202,9 +202,9 @@ impl Run {
         // Owners that start with the ring that added this node have nothing to take over.
         let epoch =
             wait_until_serving(id, peers.as_ref(), proposer.joined(), rings.clone()).await?;
-        let unused = peers.as_ref().map(Peers::unused_holds).unwrap_or_default();
+        let pending = peers.as_ref().map(Peers::pending_adjustments).unwrap_or_default();
         let owners =
-            Owners::start(id, config.clone(), clock, proposer.clone(), ledger.clone(), unused);
+            Owners::start(id, config.clone(), clock, proposer.clone(), ledger.clone(), pending);
         let owners = owners
             .await
             .map_err(|error| StopReason::internal(format!("its owners did not start: {error}")))?;
@@ -240,7 +240,7 @@ impl Run {
         });
         let level = submitter.cluster_level().clone();
         let route = Route { owners: owners.clone(), ring: rings, sessions, proposer, level };
-        self.tasks.spawn(route.clone().end_unused_holds(clock));
+        self.tasks.spawn(route.clone().send_pending_adjustments(clock));
         Ok(Serving {
             route,
             admin: admin::Parts { consensus, peers, names, owners, responder, submitter, drain },

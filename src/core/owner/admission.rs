@@ -38,13 +38,14 @@ impl Admission {
         if before >= self.max_in_flight { Err(self.max_in_flight) } else { Ok(ticket) }
     }
 
-    /// As [`Admission::admit`]. The end and the renewal of a hold always get a ticket, because a
-    /// backlog must not cost the calls in flight their places.
+    /// As [`Admission::admit`]. Adjustments of holds and reports always get a ticket, because a
+    /// backlog must not cost the calls in flight their slots or their guards.
     pub(crate) fn admit_adjustments(
         &self,
         all: &[(ConnectionKey, Adjustment)],
     ) -> Result<Admitted, usize> {
-        if !all.iter().any(|(_, adjustment)| adjustment.is_of_hold()) {
+        let is_exempt = |it: &Adjustment| it.is_of_hold() || matches!(it, Adjustment::Report(_));
+        if !all.iter().any(|(_, adjustment)| is_exempt(adjustment)) {
             return self.admit();
         }
         self.in_flight.fetch_add(1, Ordering::AcqRel);

@@ -16,13 +16,13 @@ mod idle;
 mod log_limiter;
 mod message;
 mod offer;
+mod pending_adjustments;
 mod scan;
 mod shard;
 mod starts;
 mod stats;
 mod survey;
 mod top_connections;
-mod unused_holds;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -46,10 +46,10 @@ pub use self::message::ShardReport;
 pub(crate) use self::offer::{
     CallerGuard, GrantedSlot, Offer, OwnerReply, RemoteOwner, RemoteRouter, ReplySender,
 };
+pub(crate) use self::pending_adjustments::PendingAdjustments;
 use self::shard::{Shard, ShardArguments, ShardContext, ShardMetrics};
 #[cfg(feature = "server")]
 pub use self::survey::{Listing, Order, Position, Survey, Totals};
-pub(crate) use self::unused_holds::UnusedHolds;
 use crate::clock::{self, Clock};
 use crate::config::NodeConfig;
 use crate::consensus::proposer::Proposer;
@@ -90,7 +90,7 @@ pub struct OwnersHandle {
     ledger: LedgerReader,
     max_keys: usize,
     allocations: Allocations,
-    unused_holds: UnusedHolds,
+    pending_adjustments: PendingAdjustments,
 }
 
 impl Owners {
@@ -104,7 +104,7 @@ impl Owners {
         clock: Clock,
         proposer: Proposer,
         ledger: LedgerReader,
-        unused_holds: UnusedHolds,
+        pending_adjustments: PendingAdjustments,
     ) -> Result<Self, SpawnErr> {
         let ids = (0..config.shards.get()).map(|index| ShardId { node, index }).collect();
         let (reader, max_keys) = (ledger.clone(), config.max_keys);
@@ -117,14 +117,20 @@ impl Owners {
             ledger,
             loaded: AtomicUsize::new(0),
             metrics: ShardMetrics::new(),
-            unused_holds: unused_holds.clone(),
+            pending_adjustments: pending_adjustments.clone(),
         });
         let table = watch::Sender::new(Vec::new());
         let shards = table.subscribe();
         let (supervisor, supervisor_task) =
             Actor::spawn(None, Supervisor, (shared, ids, table)).await?;
-        let handle =
-            OwnersHandle { node, shards, ledger: reader, max_keys, allocations, unused_holds };
+        let handle = OwnersHandle {
+            node,
+            shards,
+            ledger: reader,
+            max_keys,
+            allocations,
+            pending_adjustments,
+        };
         let allocator = tokio::spawn(run_allocations(handle.clone(), allocating, clock));
         Ok(Self { handle, supervisor, supervisor_task, allocator })
     }
@@ -203,11 +209,11 @@ impl OwnersHandle {
         &self.allocations
     }
 
-    pub(crate) const fn unused_holds(&self) -> &UnusedHolds {
-        &self.unused_holds
+    pub(crate) const fn pending_adjustments(&self) -> &PendingAdjustments {
+        &self.pending_adjustments
     }
 
-    /// Waits briefly until the places that no call has taken are free in the ledger.
+    /// Waits briefly until the ledger knows of unused concurrency slots and of slow calls.
     pub(crate) async fn settle(&self) {
         let settled = async {
             for shard in self.all() {
@@ -215,7 +221,7 @@ impl OwnersHandle {
                     clock::sleep(Duration::from_millis(2)).await;
                 }
             }
-            self.unused_holds.all_ended().await;
+            self.pending_adjustments.all_finished().await;
         };
         if clock::timeout(SETTLE_TIMEOUT, settled).await.is_err() {
             events::debug!("unused places may stay taken until their leases run out");

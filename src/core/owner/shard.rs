@@ -17,8 +17,8 @@ use super::activity::Activity;
 use super::log_limiter::LogLimiter;
 use super::message::{Message, ShardReport};
 use super::offer::{LocalOwner, Offer, OwnerReply, ReplySender};
+use super::pending_adjustments::PendingAdjustments;
 use super::starts::StartReports;
-use super::unused_holds::UnusedHolds;
 use crate::clock::Clock;
 use crate::config::NodeConfig;
 use crate::consensus::proposer::{Inbox, Proposer};
@@ -52,7 +52,7 @@ pub(super) struct ShardContext {
     /// The number of connections and scopes that all shards have in memory.
     pub loaded: AtomicUsize,
     pub metrics: ShardMetrics,
-    pub unused_holds: UnusedHolds,
+    pub pending_adjustments: PendingAdjustments,
 }
 
 #[derive(Debug)]
@@ -363,7 +363,14 @@ impl ShardState {
                     let offer = Offer::new(key, request, grant, scoping, owner);
                     reply.send(OwnerReply::Granted(offer));
                 }
-                Effect::EndHold { key, id } => self.shared.unused_holds.add([(key, id)]),
+                Effect::EndHold { key, id } => {
+                    self.shared.pending_adjustments.end_holds([(key, id)])
+                }
+                Effect::ReportCalls(reports) => {
+                    if self.shared.ledger.level() >= Level::of_delayed_calls() {
+                        self.shared.pending_adjustments.add(reports);
+                    }
+                }
                 Effect::Refuse { reply, refusal } => {
                     reply.send(OwnerReply::Refused(Box::new(refusal)))
                 }

@@ -312,7 +312,7 @@ async fn session_loop(peers: &Peers, link: &Arc<Link>) {
             let session = Arc::new(RouterSession::new(
                 peer.incarnation.node,
                 peers.shared.clock,
-                peers.unused_holds(),
+                peers.pending_adjustments(),
             ));
             if let Err(status) = run_session(peers, link, &session).await {
                 events::debug!(node = %peer.incarnation.node, %status, "lost a session");

@@ -116,7 +116,7 @@ use crate::engine::membership::{
 };
 use crate::engine::time::Timestamp;
 use crate::opaque::OpaqueArc;
-use crate::owner::UnusedHolds;
+use crate::owner::PendingAdjustments;
 use crate::security::TlsClient;
 use crate::wire::node_status::NodeStatus;
 use crate::wire::v1;
@@ -159,7 +159,7 @@ struct Shared {
     /// The nodes that this one has marked down as the leader.
     quarantine: Mutex<Quarantine>,
     followers: Followers,
-    unused_holds: UnusedHolds,
+    pending_adjustments: PendingAdjustments,
     /// When this node last had contact with a majority of the voters.
     quorum_seen_at: Mutex<Option<Timestamp>>,
     /// Whether there was no such contact within [`QUORUM_TIMEOUT`].
@@ -231,7 +231,7 @@ impl Peers {
                 healing: HealingState::new(),
                 quarantine: Mutex::default(),
                 followers: Followers::default(),
-                unused_holds: UnusedHolds::default(),
+                pending_adjustments: PendingAdjustments::default(),
                 quorum_seen_at,
                 is_isolated: watch::Sender::new(false),
                 partition,
@@ -260,8 +260,8 @@ impl Peers {
     }
 
     /// Where the sessions put the holds of slots that this node has not used.
-    pub(crate) fn unused_holds(&self) -> UnusedHolds {
-        self.shared.unused_holds.clone()
+    pub(crate) fn pending_adjustments(&self) -> PendingAdjustments {
+        self.shared.pending_adjustments.clone()
     }
 
     fn links(&self) -> LinkList {

@@ -23,7 +23,7 @@ use crate::engine::scope::Scoping;
 use crate::engine::session::{RoutedAcquire, RouterEnd};
 use crate::engine::terms::Terms;
 use crate::events;
-use crate::owner::{Admitted, GrantedSlot, Offer, OwnerReply, RemoteOwner, UnusedHolds};
+use crate::owner::{Admitted, GrantedSlot, Offer, OwnerReply, PendingAdjustments, RemoteOwner};
 use crate::wire::adjustment::to_adjustments;
 use crate::wire::explanation::to_explain_request;
 use crate::wire::fields::to_call_report;
@@ -73,18 +73,18 @@ pub(crate) struct RouterSession {
     state: Mutex<SessionState>,
     outbox_filled: Notify,
     end_signal: Notify,
-    unused_holds: UnusedHolds,
+    pending_adjustments: PendingAdjustments,
 }
 
 impl RouterSession {
-    pub(super) fn new(node: NodeId, clock: Clock, unused_holds: UnusedHolds) -> Self {
+    pub(super) fn new(node: NodeId, clock: Clock, pending_adjustments: PendingAdjustments) -> Self {
         Self {
             node,
             clock,
             state: Mutex::default(),
             outbox_filled: Notify::new(),
             end_signal: Notify::new(),
-            unused_holds,
+            pending_adjustments,
         }
     }
 
@@ -262,7 +262,7 @@ impl RemoteOwner for RouterSession {
     }
 
     fn end_hold(&self, slot: &GrantedSlot) {
-        self.unused_holds.add(slot.grant().holds(slot.key(), slot.scoping()));
+        self.pending_adjustments.end_holds(slot.grant().holds(slot.key(), slot.scoping()));
     }
 
     fn give_back(&self, number: u64) {

@@ -46,7 +46,7 @@ impl Router {
         let ends = all.iter().filter_map(|(key, adjustment)| {
             if let Adjustment::EndHold(id) = adjustment { Some((key.clone(), *id)) } else { None }
         });
-        self.owners().unused_holds().add(ends);
+        self.owners().pending_adjustments().end_holds(ends);
         Err(self.with_stop_reason(RouteError::Stopped { reason: StopReason::ShutDown }).await)
     }
 
@@ -83,27 +83,26 @@ fn admit(
 }
 
 impl Route {
-    /// Ends the node's unused holds at their present owners. Runs until it is dropped.
-    pub(crate) async fn end_unused_holds(self, clock: Clock) {
-        let (unused, admission) = (self.owners.unused_holds(), Admission::new(0));
-        let end = async |ends: Vec<_>| {
-            if let Ok(ticket) = admit(&admission, &ends) {
+    /// Sends the node's pending adjustments to the current owners. Runs until it is dropped.
+    pub(crate) async fn send_pending_adjustments(self, clock: Clock) {
+        let (pending, admission) = (self.owners.pending_adjustments(), Admission::new(0));
+        let send = async |adjustments: Vec<_>| {
+            if let Ok(ticket) = admit(&admission, &adjustments) {
                 // If this fails, the cluster is gone.
-                drop(self.adjust(clock, &ends, &ticket).await);
+                drop(self.adjust(clock, &adjustments, &ticket).await);
             }
-            unused.ended(ends.len());
+            pending.finish(adjustments.len());
         };
-        let mut ending = FuturesUnordered::new();
+        let mut sending = FuturesUnordered::new();
         loop {
-            let holds = tokio::select! {
-                holds = unused.take() => holds,
-                Some(()) = ending.next() => continue,
+            let all = tokio::select! {
+                all = pending.take() => all,
+                Some(()) = sending.next() => continue,
             };
             let connections =
-                holds.chunk_by(|one, next| one.0.without_scope() == next.0.without_scope());
-            for holds in connections.flat_map(|holds| holds.chunks(MAX_TOGETHER)) {
-                let ends = holds.iter().map(|(key, id)| (key.clone(), Adjustment::EndHold(*id)));
-                ending.push(end(ends.collect()));
+                all.chunk_by(|one, next| one.0.without_scope() == next.0.without_scope());
+            for message in connections.flat_map(|of_one| of_one.chunks(MAX_TOGETHER)) {
+                sending.push(send(message.to_vec()));
             }
         }
     }

@@ -78,7 +78,7 @@ async fn start(mut config: NodeConfig) -> Parts {
         clock,
         proposer.clone(),
         ledger,
-        crate::owner::UnusedHolds::default(),
+        crate::owner::PendingAdjustments::default(),
     )
     .await
     .unwrap();

@@ -20,7 +20,7 @@ use crate::format::Since;
 use crate::grant::{
     Charge, Epoch, GrantNumber, Incarnation, OwnerGeneration, RequestId, ShardCount,
 };
-use crate::hold::{HoldId, ReturnedPlaces};
+use crate::hold::{HoldId, Places, ReturnedPlaces};
 use crate::key::ConnectionKey;
 use crate::limiter::{Delayed, Limiter, Returned};
 use crate::pattern::LimitPattern;
@@ -347,6 +347,15 @@ pub enum Adjustment {
         )
     )]
     Renew(HoldId),
+    /// Counts a charge of the previous owner for longer, because its calls were slow.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<18>::variant",
+            deserialize_with = "Since::<18>::deserialize"
+        )
+    )]
+    Report(ChargeStart),
 }
 
 impl Adjustment {
@@ -415,6 +424,23 @@ impl SlotReturn {
         Self { charge, cost, places: ReturnedPlaces::None }
     }
 
+    /// The returns for all that is left of a charge. Each place returns under an id, which makes its
+    /// return idempotent: an owner that is marked down cannot know whether the ledger has applied
+    /// its last proposal, and frees the same places again through the next owner.
+    pub(crate) fn unused(
+        charge: Charge,
+        cost: Cost,
+        places: Option<Places>,
+    ) -> impl Iterator<Item = Self> {
+        let ids = ReturnedPlaces::Unused(places.map_or(0, |it| it.count)).ids(charge.stamp);
+        let places = ids.map(move |id| Self {
+            charge,
+            cost: Cost::ZERO,
+            places: ReturnedPlaces::Of(id.grant),
+        });
+        (cost != Cost::ZERO).then_some(Self::new(charge, cost)).into_iter().chain(places)
+    }
+
     /// Whether one return can stand for both.
     #[must_use]
     pub fn merges_with(&self, other: &Self) -> bool {
@@ -424,7 +450,7 @@ impl SlotReturn {
 
 /// Reports that all calls of a charge have started. Its slots count from the last start instead of
 /// the latest allowed start.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct ChargeStart {
     /// The charge.

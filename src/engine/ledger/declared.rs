@@ -183,7 +183,8 @@ impl Ledger {
             | Adjustment::Release(_)
             | Adjustment::Reset(())
             | Adjustment::EndHold(_)
-            | Adjustment::Renew(_) => return,
+            | Adjustment::Renew(_)
+            | Adjustment::Report(_) => return,
         };
         let Some(pause) = self.declared.pause(key) else { return };
         let pauses = &mut Arc::make_mut(&mut self.declared).pauses;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::ChargeStart;
 use super::level::Level;
 use super::scoped::ScopedVerdict;
 use crate::cost::Cost;
@@ -239,4 +240,13 @@ pub enum AdjustmentOutcome {
         )
     )]
     Renewed((HoldId, Duration)),
+    /// The charge counts by this report.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<18>::variant",
+            deserialize_with = "Since::<18>::deserialize"
+        )
+    )]
+    Reported(ChargeStart),
 }

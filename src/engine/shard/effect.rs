@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::grant::{Charge, Epoch, Grant, GrantNumber, NodeId, RequestId};
 use crate::hold::HoldId;
 use crate::key::ConnectionKey;
-use crate::ledger::{Policies, Proposal, Verdict};
+use crate::ledger::{Adjustment, Policies, Proposal, Verdict};
 use crate::limiter::Limiter;
 use crate::rate::RateLimit;
 use crate::ring::Ring;
@@ -88,6 +88,8 @@ pub enum Effect<T> {
         /// The hold.
         id: HoldId,
     },
+    /// Send these reports of slow calls to the new owner of their connection, in this order.
+    ReportCalls(Vec<(ConnectionKey, Adjustment)>),
     /// Report that callers declare different limits for this connection.
     LimitsDiffer {
         /// The connection.

@@ -594,12 +594,8 @@ impl<T: ReplyChannel> Shard<T> {
             None => return false,
             Some(true) => {
                 self.report_moved();
-                let leaving = self.connections.get(key).map(LoadedConnection::throttle);
-                let leaving = leaving.filter(|throttle| !throttle.has_proposal_in_flight());
-                for (scope, id) in leaving.into_iter().flat_map(Throttle::unreturned_holds) {
-                    self.outbox
-                        .end_hold(scope.map_or_else(|| key.clone(), |it| key.with_scope(it)), id);
-                }
+                self.connections
+                    .change(now, key, |it| self.outbox.pass_on(now, key, it.throttle_mut()));
                 if let Some(rest) = self.connections.hand_over(key, self.outbox.of_throttle()) {
                     self.departures.add(key, rest);
                 }

@@ -5,7 +5,9 @@ use super::{Effect, ReplyChannel};
 use crate::fault::Fault;
 use crate::hold::HoldId;
 use crate::key::ConnectionKey;
-use crate::throttle::{self, Refusal};
+use crate::ledger::Adjustment;
+use crate::scope::ScopeName;
+use crate::throttle::{self, Now, Refusal, Throttle};
 
 /// Effects in the order in which they must be performed.
 #[derive(Debug)]
@@ -28,6 +30,24 @@ impl<T> Outbox<T> {
     pub(super) fn end_hold(&mut self, key: ConnectionKey, id: HoldId) {
         if !Fault::PlaceStrandedOnMove.is_planted() {
             self.push(Effect::EndHold { key, id });
+        }
+    }
+
+    /// Tells the next owner of a connection what the ledger does not know yet. The verdict on a
+    /// proposal in flight can add to that, so nothing happens before the verdict.
+    pub(super) fn pass_on(&mut self, now: Now, key: &ConnectionKey, throttle: &mut Throttle<T>) {
+        if throttle.has_proposal_in_flight() {
+            return;
+        }
+        let account =
+            |scope: Option<&ScopeName>| scope.map_or_else(|| key.clone(), |it| key.with_scope(it));
+        for (scope, id) in throttle.unreturned_holds() {
+            self.end_hold(account(scope), id);
+        }
+        let starts = throttle.abandon_calls(now);
+        if !starts.is_empty() {
+            let report = |(scope, start)| (account(scope), Adjustment::Report(start));
+            self.push(Effect::ReportCalls(starts.into_iter().map(report).collect()));
         }
     }
 

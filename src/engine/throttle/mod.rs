@@ -33,6 +33,7 @@ mod estimate;
 mod explain;
 mod following;
 mod forecast;
+mod handover;
 mod in_flight;
 mod lanes;
 mod line;
@@ -72,12 +73,11 @@ use crate::calendar::Calendar;
 use crate::cost::Cost;
 use crate::fault::Fault;
 use crate::grant::{CallReport, Charge, Grant, GrantNumber, RequestId, Sequence};
-use crate::hold::HoldId;
 use crate::ledger::{Action, AdjustmentOutcome, ColdStart, SlotReturn, Verdict};
 use crate::limiter::{Limiter, Reservation};
 use crate::queue::{Queue, QueuePosition, SlabIndex, Waiter};
 use crate::rate::Limits;
-use crate::scope::{ScopeName, Scoping};
+use crate::scope::Scoping;
 use crate::ticket::Ticket;
 use crate::time::{LedgerTime, Timestamp};
 
@@ -335,16 +335,6 @@ impl<T> Throttle<T> {
         }
     }
 
-    /// Refuses all waiters with [`Refusal::Moved`], so that they go to the new owner. Must not be
-    /// called while a proposal is in flight, because the slots that it charges belong to these
-    /// waiters.
-    ///
-    /// A large connection needs several steps. Until this returns `true`, call it again, and nothing
-    /// else.
-    pub fn hand_over(&mut self, effects: &mut Vec<Effect<T>>) -> bool {
-        self.line.hand_over(effects)
-    }
-
     /// Returns the position and the estimated wait of a request, or `None` if it does not wait
     /// here.
     #[must_use]
@@ -455,15 +445,6 @@ impl<T> Throttle<T> {
     #[must_use]
     pub fn expected(&self, ticket: &Ticket) -> Option<Range<LedgerTime>> {
         self.line.lanes()?.expected(QueuePosition::of(ticket.arrival, ticket.since))
-    }
-
-    /// The places of unused slots that the ledger still counts, each with its scope. If the
-    /// connection moves, its new owner must end these holds.
-    pub fn unreturned_holds(&self) -> impl Iterator<Item = (Option<&ScopeName>, HoldId)> {
-        let of_scopes = self.line.lanes().into_iter().flat_map(Lanes::returns);
-        let all = self.supply.returns().map(|slot| (None, slot));
-        let all = all.chain(of_scopes.map(|(name, slot)| (Some(name), slot)));
-        all.flat_map(|(name, slot)| slot.places.ids(slot.charge.stamp).map(move |id| (name, id)))
     }
 
     /// The recent grants, which outlive the connection in memory.

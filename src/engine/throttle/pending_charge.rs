@@ -112,6 +112,14 @@ impl PendingCharge {
         }
     }
 
+    /// Counts each call without a report as if the call had started at the delivery bound, and were
+    /// still running.
+    pub(super) fn assume_unfinished(&mut self, excess: Duration) {
+        let report =
+            CallReport { age: self.charge.delivery, duration: Some(CallReport::UNFINISHED) };
+        (0..self.missing).for_each(|_| self.record(report, excess));
+    }
+
     fn record_delay(&mut self, age: Duration, returned_by: Duration, excess: Duration) {
         let delay = age + excess.min(self.times.window);
         let step = nanos_of(delay) / nanos_of(self.times.window).div_ceil(STEPS_PER_WINDOW).max(1);

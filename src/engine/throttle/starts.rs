@@ -174,6 +174,26 @@ impl Starts {
         &[]
     }
 
+    /// Stops waiting for the newest charge because the connection moves, and returns the charge's
+    /// starts. A call that may still be running gets the guard of a call that is cancelled now.
+    pub(super) fn abandon_newest(&mut self, now: LedgerTime) -> &[ChargeStart] {
+        let Some((pending, durations)) = self.pending.back_mut().zip(self.durations.as_mut())
+        else {
+            return &[];
+        };
+        let (Charge { stamp, delivery }, within) = (pending.charge, pending.times.report_within());
+        // The grant and the report each need up to one delivery bound. An older report was lost.
+        if !within.is_zero() && now < stamp + delivery + within + delivery {
+            let excess = durations.excess(stamp, CallReport::UNFINISHED, &pending.times);
+            pending.assume_unfinished(excess.min(now.saturating_since(stamp)));
+        }
+        self.conclude(self.pending.len() - 1)
+    }
+
+    pub(super) fn unreported(&self) -> &[ChargeStart] {
+        &self.unreported
+    }
+
     fn conclude(&mut self, index: usize) -> &[ChargeStart] {
         let known = self.unreported.len();
         if let Some(pending) = self.pending.remove(index) {

@@ -21,7 +21,7 @@ use super::spares::Spares;
 use super::starts::Starts;
 use crate::cost::Cost;
 use crate::grant::{CallReport, Charge, GrantNumber};
-use crate::hold::{HoldId, ReturnedPlaces};
+use crate::hold::HoldId;
 use crate::ledger::{Action, AdjustmentOutcome, ChargeStart, Charged, Demand, SlotReturn, Verdict};
 use crate::limiter::{GuardTimes, Limiter};
 use crate::rate::{Limits, Niceness};
@@ -183,12 +183,11 @@ impl Supply {
     /// Keeps slots without a taker as spares while their time lasts, and returns all others.
     #[inline]
     pub(super) fn keep_or_return(&mut self, now: Now, slots: ChargedSlots) {
-        let places = ReturnedPlaces::unused(slots.places);
         if slots.spare_until.is_some_and(|until| now.local < until) && slots.cost != Cost::ZERO {
             return self.spares.keep(slots);
         }
-        if slots.cost != Cost::ZERO || places != ReturnedPlaces::None {
-            self.returns.add(SlotReturn { charge: slots.charge, cost: slots.cost, places });
+        for unused in SlotReturn::unused(slots.charge, slots.cost, slots.places) {
+            self.returns.add(unused);
         }
         self.mirror.record_starts(self.starts.close(slots.charge));
     }
@@ -245,6 +244,11 @@ impl Supply {
         let starts = self.starts.conclude_overdue(now.ledger);
         self.mirror.record_starts(starts);
         starts
+    }
+
+    /// See [`Starts::abandon_newest`].
+    pub(super) fn abandon_newest(&mut self, now: Now) -> &[ChargeStart] {
+        self.starts.abandon_newest(now.ledger)
     }
 
     /// Takes back a granted slot that was not used. Returns what [`Supply::slot_ended`] does.

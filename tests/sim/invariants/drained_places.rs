@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use turnstile_engine::grant::GrantNumber;
-use turnstile_engine::hold::{HoldId, Places, ReturnedPlaces};
+use turnstile_engine::hold::{HoldId, Places};
 use turnstile_engine::key::ConnectionKey;
 use turnstile_engine::ledger::SlotReturn;
 use turnstile_engine::time::LedgerTime;
@@ -12,8 +12,8 @@ use turnstile_engine::time::LedgerTime;
 use crate::sim::scenario::Severity;
 use crate::sim::world::World;
 
-/// For each account and charge in the log: the places that are left apart from those of grants, and
-/// the grants whose places were freed.
+/// For each account and charge in the log: its places, and the numbers under which places were
+/// freed.
 #[derive(Debug, Default)]
 pub struct PlaceHistory(BTreeMap<(ConnectionKey, LedgerTime), (u32, BTreeSet<GrantNumber>)>);
 
@@ -24,13 +24,7 @@ impl PlaceHistory {
 
     pub fn returned(&mut self, key: &ConnectionKey, returns: &[SlotReturn]) {
         for &SlotReturn { charge, places, .. } in returns {
-            match (places, self.0.get_mut(&(key.clone(), charge.stamp))) {
-                (ReturnedPlaces::Unused(count), Some((left, _))) => {
-                    *left = left.saturating_sub(count)
-                }
-                (ReturnedPlaces::Of(grant), Some((_, freed))) => _ = freed.insert(grant),
-                _ => {}
-            }
+            places.ids(charge.stamp).for_each(|id| self.ended(key, id));
         }
     }
 
@@ -42,7 +36,7 @@ impl PlaceHistory {
 pub fn check(world: &World) -> Option<String> {
     let recorder = &world.recorder;
     recorder.places.0.iter().filter(|_| world.scenario.severity == Severity::Lossy).find_map(
-        |((key, stamp), (left, freed))| {
+        |((key, stamp), (count, freed))| {
             let history = recorder.accounts().find(|history| history.connection.key == *key)?;
             let charged = history.charges.iter().find(|it| it.charge.stamp == *stamp);
             if charged.is_some_and(|it| recorder.taken_for_dead.contains(&it.owner)) {
@@ -56,7 +50,7 @@ pub fn check(world: &World) -> Option<String> {
             let settled: BTreeSet<_> = used.chain(freed.iter().copied()).collect();
             let granted: Vec<_> =
                 history.grants.iter().filter(|it| it.grant.charge.stamp == *stamp).collect();
-            (settled.len() < *left as usize).then(|| {
+            (settled.len() < *count as usize).then(|| {
                 format!("{key}: a place of the charge at {stamp:?} is wasted: {granted:?}")
             })
         },

@@ -11,7 +11,7 @@ use crate::owner::Admission;
 use crate::wire::adjustment::to_adjusted;
 
 fn session() -> RouterSession {
-    RouterSession::new(NodeId::new(1), Clock::start(), UnusedHolds::default())
+    RouterSession::new(NodeId::new(1), Clock::start(), PendingAdjustments::default())
 }
 
 fn acquire() -> RoutedAcquire {

@@ -20,7 +20,7 @@ use super::requests::{EntryId, State};
 use super::{AwaitedCharge, Lanes, MAX_MOVES_PER_PLAN, StepContext};
 use crate::cost::Cost;
 use crate::grant::{Charge, Sequence};
-use crate::hold::{HoldTerms, Places, ReturnedPlaces};
+use crate::hold::{HoldTerms, Places};
 use crate::ledger::{ScopedVerdict, SlotReturn, Verdict};
 use crate::limiter::GuardTimes;
 use crate::queue::Waiter;
@@ -308,10 +308,8 @@ impl Lanes {
     pub(in crate::throttle) fn close_proposal(&mut self, now: Now, charge: Option<Charge>) {
         self.end_plan();
         for ProposedScope { id, slots: cost, places, .. } in std::mem::take(&mut self.proposed) {
-            let places = ReturnedPlaces::unused(places);
-            let is_left = cost != Cost::ZERO || places != ReturnedPlaces::None;
-            if let Some(charge) = charge.filter(|_| is_left) {
-                self.refund(now, id, SlotReturn { charge, cost, places });
+            for unused in charge.into_iter().flat_map(|it| SlotReturn::unused(it, cost, places)) {
+                self.refund(now, id, unused);
             }
             if let Some(account) = self.accounts.get_mut(id) {
                 (account.proposed_at, account.planned.credit) = (None, Load::default());

@@ -267,6 +267,11 @@ impl Lanes {
         self.accounts.reporting().flat_map(|it| it.returns.iter().map(|slot| (&it.name, slot)))
     }
 
+    /// The starts in scopes that the ledger does not know yet.
+    pub(super) fn unreported_starts(&self) -> impl Iterator<Item = (&ScopeName, &ChargeStart)> {
+        self.accounts.reporting().flat_map(|it| it.starts.iter().map(|start| (&it.name, start)))
+    }
+
     /// Records when the calls of one charge started, in every scope of the charge. The charge then
     /// counts from the last start.
     pub(super) fn started(&mut self, starts: &[ChargeStart]) {
