@@ -3,7 +3,7 @@
 use std::num::NonZeroU64;
 use std::time::Duration;
 
-use turnstile_engine::grant::{Incarnation, NodeId};
+use turnstile_engine::grant::{CallReport, Incarnation, NodeId};
 use turnstile_engine::ledger::{Action, Adjustment, Batch, BatchNumber, Command, Proposal};
 use turnstile_engine::rate::{Limits, RateLimit};
 use turnstile_engine::scope::{Scope, Scoping};
@@ -97,4 +97,12 @@ fn an_unused_concurrency_slot_is_freed_once_although_the_verdict_is_lost() {
     for account in key.accounts(scoping.as_ref()) {
         assert_eq!(ledger.limiter(&account).unwrap().held(ledger.now()), 2, "{account}");
     }
+}
+
+#[test]
+fn a_report_of_the_previous_owner_frees_no_slot_earlier() {
+    let limit = RateLimit::new(1, ms(60_000)).unwrap();
+    // The call has failed, so its guard ends long before the delivery bound.
+    let counted = counted_for(limit.window(), Some(CallReport::UNFINISHED), false);
+    assert_eq!(counted, [limit.window() + limit.delivery_bound() + limit.guard()]);
 }

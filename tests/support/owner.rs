@@ -236,7 +236,7 @@ impl Owner {
     /// Applies the oldest proposal in flight, and loses the verdict.
     #[allow(dead_code, reason = "benchmarks do not need it")]
     pub(crate) fn commit_unanswered(&mut self) {
-        self.commit(self.in_flight[0].0.clone());
+        self.commit(self.in_flight.front().unwrap().0.clone());
     }
 
     /// Takes the node out of the ring, so that its connection moves away.

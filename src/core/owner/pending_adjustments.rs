@@ -11,7 +11,11 @@ use crate::engine::hold::HoldId;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::Adjustment;
 
-/// The queue needs no bound of its own, because each adjustment stems from a recent grant.
+/// Reports are dropped while so many adjustments are pending, so that the move of a million
+/// connections does not delay requests. Connections with waiters move first.
+const MAX_PENDING: usize = 4096;
+
+/// The ends of holds need no bound: there are at most as many as slots were granted.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PendingAdjustments(Arc<Shared>);
 
@@ -25,13 +29,18 @@ struct Shared {
 
 impl PendingAdjustments {
     /// Queues the adjustments in one step, so that they can share a message.
-    pub(crate) fn add(&self, adjustments: impl IntoIterator<Item = (ConnectionKey, Adjustment)>) {
+    fn add(&self, adjustments: impl IntoIterator<Item = (ConnectionKey, Adjustment)>) {
         let mut queue = self.0.queue.lock();
         for adjustment in adjustments {
             self.0.count.send_modify(|count| *count += 1);
             queue.push(adjustment);
             self.0.arrived.notify_one();
         }
+    }
+
+    pub(crate) fn report(&self, reports: Vec<(ConnectionKey, Adjustment)>) {
+        let pending = *self.0.count.borrow();
+        self.add(reports.into_iter().take(MAX_PENDING.saturating_sub(pending)));
     }
 
     pub(crate) fn end_holds(&self, holds: impl IntoIterator<Item = (ConnectionKey, HoldId)>) {

@@ -368,7 +368,7 @@ impl ShardState {
                 }
                 Effect::ReportCalls(reports) => {
                     if self.shared.ledger.level() >= Level::of_delayed_calls() {
-                        self.shared.pending_adjustments.add(reports);
+                        self.shared.pending_adjustments.report(reports);
                     }
                 }
                 Effect::Refuse { reply, refusal } => {

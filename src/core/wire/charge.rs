@@ -42,9 +42,9 @@ pub(super) fn parse_charge(
     Ok(Charge { stamp: LedgerTime::from_nanos(stamp_nanos), delivery })
 }
 
-pub(super) fn to_report(start: &ChargeStart) -> v1::RoutedReport {
+pub(super) fn to_report(start: &ChargeStart) -> v1::RoutedChargeStart {
     let ChargeStart { charge, age, returned, delayed } = *start;
-    v1::RoutedReport {
+    v1::RoutedChargeStart {
         charged_at_nanos: charge.stamp.as_nanos(),
         delivery: Some(to_duration(charge.delivery)),
         age: Some(to_duration(age)),
@@ -59,7 +59,7 @@ pub(super) fn to_report(start: &ChargeStart) -> v1::RoutedReport {
 ///
 /// # Errors
 /// Names the first invalid field.
-pub(super) fn parse_report(message: &v1::RoutedReport) -> Result<ChargeStart, BadField> {
+pub(super) fn parse_report(message: &v1::RoutedChargeStart) -> Result<ChargeStart, BadField> {
     let returned_by =
         message.returned_by.map(|by| parse_duration("returned_by", by)).transpose()?;
     let delayed = message.excess.map(|excess| {

@@ -250,7 +250,7 @@ impl Account {
             Adjustment::Release(release) => self.release(release, stamp),
             Adjustment::Reconcile(reconcile) => self.reconcile(reconcile, stamp),
             Adjustment::Report(start) => {
-                start.apply_to(&mut self.limiter);
+                start.postpone_in(&mut self.limiter);
                 AdjustmentOutcome::Reported(*start)
             }
             Adjustment::EndHold(id) if self.limiter.end_hold(stamp, *id) => {

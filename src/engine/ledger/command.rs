@@ -477,6 +477,16 @@ impl ChargeStart {
         }
     }
 
+    /// Applies the report of a previous owner. No unit moves to an earlier time, so such reports may
+    /// be lost, repeated or reordered.
+    pub(crate) fn postpone_in(&self, limiter: &mut Limiter) {
+        let Self { charge, age, returned: Some(returned), delayed } = *self else { return };
+        match delayed {
+            Some(delayed) => limiter.record_delay(charge, age, returned, delayed),
+            None => limiter.postpone_calls(charge, age, returned.by),
+        }
+    }
+
     /// Whether a call may have arrived after the latest allowed start, so that the ledger would
     /// free its slot too early without this report.
     pub(crate) fn may_postpone(&self) -> bool {

@@ -130,8 +130,9 @@ struct Part<'a> {
 impl ScopedSlots {
     /// How many proposals without scopes take as much room in the log, and as much work.
     #[must_use]
-    pub const fn weight(&self) -> usize {
-        1 + self.scopes.len() + self.calls.len() / 8
+    pub fn weight(&self) -> usize {
+        let returns: usize = self.scopes.iter().map(|scope| scope.returns.len()).sum();
+        1 + self.scopes.len() + (self.calls.len() + self.returns.len() + returns) / 8
     }
 }
 

@@ -23,7 +23,7 @@ use crate::time::{LedgerTime, LedgerTimeLine};
 pub struct Returned {
     /// The age of the charge when the last of the reported calls had returned.
     pub by: Duration,
-    /// Whether all of its calls have reported their duration.
+    /// Whether a stated guard may end with the calls, which requires the durations of all.
     pub is_complete: bool,
 }
 
@@ -52,6 +52,8 @@ pub(crate) struct GuardTimes {
     pub long_window_guard: Duration,
     /// The shortest window.
     pub window: Duration,
+    /// Whether an upstream states a guard, which counts in full even after the response has begun.
+    pub has_fixed_guard: bool,
 }
 
 impl GuardTimes {
@@ -66,6 +68,7 @@ impl GuardTimes {
             covered: steady.unwrap_or(Duration::MAX),
             long_window_guard: steady.filter(|_| limit.span() > SHORT_WINDOW).unwrap_or_default(),
             window,
+            has_fixed_guard: limit.issuer().is_some() && limit.configured_guard().is_some(),
         }
     }
 
@@ -83,6 +86,7 @@ impl GuardTimes {
             covered: self.covered.min(other.covered),
             long_window_guard: self.long_window_guard.max(other.long_window_guard),
             window: self.window.min(other.window),
+            has_fixed_guard: self.has_fixed_guard || other.has_fixed_guard,
         }
     }
 }
@@ -105,6 +109,18 @@ impl Limiter {
                     let from = counts_from(&entry.limit, started, charge.stamp + by, is_complete);
                     entry.state.move_charge(charge.stamp, latest, from);
                 }
+            }
+        }
+    }
+
+    /// As [`Limiter::record_calls`], but only where the charge then counts for longer.
+    pub(crate) fn postpone_calls(&mut self, charge: Charge, age: Duration, returned_by: Duration) {
+        let latest = charge.counted_from();
+        let started = latest.min(charge.stamp + age);
+        for entry in self.all_mut().filter(|entry| !entry.limit.algorithm().is_bucket()) {
+            let from = counts_from(&entry.limit, started, charge.stamp + returned_by, false);
+            if from > latest {
+                entry.state.move_charge(charge.stamp, latest, from);
             }
         }
     }

@@ -88,7 +88,7 @@ pub enum Effect<T> {
         /// The hold.
         id: HoldId,
     },
-    /// Send these reports of slow calls to the new owner of their connection, in this order.
+    /// Send these reports of slow calls to the new owner of their connection.
     ReportCalls(Vec<(ConnectionKey, Adjustment)>),
     /// Report that callers declare different limits for this connection.
     LimitsDiffer {

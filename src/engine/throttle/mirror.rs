@@ -394,7 +394,7 @@ impl Mirror {
                 self.has_room_since(stamp);
             }
             AdjustmentOutcome::Renewed((id, lease)) => self.limiter.copy_renewal(stamp, id, lease),
-            AdjustmentOutcome::Reported(start) => self.record_starts(&[start]),
+            AdjustmentOutcome::Reported(start) => start.postpone_in(&mut self.limiter),
             AdjustmentOutcome::Duplicate | AdjustmentOutcome::Unknown => {}
         }
     }

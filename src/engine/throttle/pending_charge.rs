@@ -152,7 +152,7 @@ impl PendingCharge {
     /// calls, the latest first. A call without a report counts from the latest allowed start.
     pub(super) fn conclude(self, starts: &mut Vec<ChargeStart>) {
         let (charge, has_all) = (self.charge, self.is_complete());
-        let is_complete = has_all && !self.lacks_duration;
+        let is_complete = has_all && !self.lacks_duration && !self.times.has_fixed_guard;
         let returned = self.returned_by.map(|by| Returned { by, is_complete });
         let latest = if has_all { self.latest } else { Some(charge.delivery) };
         let Some(age) = latest.filter(|age| *age < charge.delivery || returned.is_some()) else {

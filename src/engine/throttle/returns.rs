@@ -4,6 +4,7 @@
 //! mirror refunds it only once.
 
 use super::mirror::Mirror;
+use crate::hold::ReturnedPlaces;
 use crate::ledger::SlotReturn;
 use crate::time::LedgerTime;
 
@@ -29,6 +30,9 @@ impl Returns {
 
     /// Adds a slot. Slots of the same charge are combined.
     pub(super) fn add(&mut self, given_back: SlotReturn) {
+        if given_back.places != ReturnedPlaces::None {
+            return self.new.push(given_back);
+        }
         match self.new.iter_mut().find(|other| other.merges_with(&given_back)) {
             Some(other) => other.cost = other.cost + given_back.cost,
             None => self.new.push(given_back),

@@ -88,11 +88,9 @@ impl HeldPermit {
 
     /// Runs a call, and reports its start and its duration. A busy process may write the request
     /// long after the start. `has_arrived` tells from the output whether the platform has answered.
-    /// A call that is quicker than `shortest` is reported with that duration.
     pub(crate) async fn run_timed<F: Future>(
         mut self,
         call: F,
-        shortest: Duration,
         has_arrived: impl FnOnce(&F::Output) -> bool,
     ) -> F::Output {
         let within = self.grant().report_within;
@@ -104,7 +102,7 @@ impl HeldPermit {
             self.report(CallReport { age, duration: Some(CallReport::UNFINISHED) });
             return call.await;
         };
-        let took = self.age().saturating_sub(age).max(shortest);
+        let took = self.age().saturating_sub(age);
         let duration = if has_arrived(&output) { took } else { CallReport::UNFINISHED };
         self.report(CallReport { age, duration: Some(duration) });
         output

@@ -7864,7 +7864,10 @@ pub struct RoutedAdjustment {
     #[prost(message, repeated, tag = "11")]
     pub together: ::prost::alloc::vec::Vec<RoutedAdjustment>,
     /// The change.
-    #[prost(oneof = "routed_adjustment::Adjustment", tags = "3, 4, 5, 6, 7, 8, 9, 10")]
+    #[prost(
+        oneof = "routed_adjustment::Adjustment",
+        tags = "3, 4, 5, 6, 7, 8, 9, 10, 12"
+    )]
     pub adjustment: ::core::option::Option<routed_adjustment::Adjustment>,
 }
 /// Nested message and enum types in `RoutedAdjustment`.
@@ -7896,6 +7899,9 @@ pub mod routed_adjustment {
         /// Begins the lease of a hold anew.
         #[prost(message, tag = "10")]
         Renew(super::RoutedHold),
+        /// Counts a charge of the previous owner for longer. Sent from level 11 on.
+        #[prost(message, tag = "12")]
+        Report(super::RoutedChargeStart),
     }
 }
 /// The id of a hold.
@@ -7907,6 +7913,31 @@ pub struct RoutedHold {
     /// Sequence number of the grant.
     #[prost(uint64, tag = "2")]
     pub grant_number: u64,
+}
+/// When the calls of a charge started and returned. All ages count from the charge.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RoutedChargeStart {
+    /// Ledger time of the charge, in nanoseconds.
+    #[prost(uint64, tag = "1")]
+    pub charged_at_nanos: u64,
+    /// The delivery bound of the charge.
+    #[prost(message, optional, tag = "2")]
+    pub delivery: ::core::option::Option<::prost_types::Duration>,
+    /// The age at which the last call started.
+    #[prost(message, optional, tag = "3")]
+    pub age: ::core::option::Option<::prost_types::Duration>,
+    /// The age at which the last call returned. Unset if no call has reported its duration.
+    #[prost(message, optional, tag = "4")]
+    pub returned_by: ::core::option::Option<::prost_types::Duration>,
+    /// Whether all calls have reported their duration.
+    #[prost(bool, tag = "5")]
+    pub is_complete: bool,
+    /// Set if the report is only about some slow calls: by how much they may have been delayed.
+    #[prost(message, optional, tag = "6")]
+    pub excess: ::core::option::Option<::prost_types::Duration>,
+    /// What these slow calls cost together. Required with `excess`.
+    #[prost(message, optional, tag = "7")]
+    pub delayed_cost: ::core::option::Option<RoutedCost>,
 }
 /// A hold whose lease has begun anew.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -8119,7 +8150,7 @@ pub struct RoutedAdjusted {
     #[prost(message, repeated, tag = "10")]
     pub together: ::prost::alloc::vec::Vec<RoutedAdjusted>,
     /// The result.
-    #[prost(oneof = "routed_adjusted::Outcome", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9")]
+    #[prost(oneof = "routed_adjusted::Outcome", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 11")]
     pub outcome: ::core::option::Option<routed_adjusted::Outcome>,
 }
 /// Nested message and enum types in `RoutedAdjusted`.
@@ -8154,6 +8185,9 @@ pub mod routed_adjusted {
         /// The lease of a hold has begun anew.
         #[prost(message, tag = "9")]
         Renewed(super::RoutedRenewed),
+        /// The charge counts by this report.
+        #[prost(message, tag = "11")]
+        Reported(super::RoutedChargeStart),
     }
 }
 /// A slot that was returned.

@@ -10,8 +10,6 @@ use futures_util::future::OptionFuture;
 use super::Call;
 use crate::client::{AcquireError, PermitRef};
 use crate::clock;
-use crate::engine::rate::RateLimit;
-use crate::engine::scope::{Scope, Scoping};
 use crate::engine::ticket::Ticket;
 use crate::gateway::client::{Origin, PROXY_CREDENTIALS, PooledConnection, SendError, Unprocessed};
 use crate::gateway::request::body::BodyError;
@@ -60,11 +58,7 @@ impl Call {
             }
         });
         let sent = match permit {
-            Some(permit) => {
-                permit
-                    .run_timed(sending, self.stated_guard(), |sent| matches!(sent, Ok(Ok(_))))
-                    .await
-            }
+            Some(permit) => permit.run_timed(sending, |sent| matches!(sent, Ok(Ok(_)))).await,
             None => sending.await,
         };
         let response = match sent? {
@@ -89,15 +83,6 @@ impl Call {
         let mut answer = Answer::new(&self.method, head, body, connection);
         answer.hold = hold;
         Ok(Some(Sent { answer, began_after }))
-    }
-
-    /// The longest guard that the upstream states for this call. A stated guard counts in full,
-    /// because a platform may count a call only after its response has begun.
-    fn stated_guard(&self) -> Duration {
-        let scopes = Scoping::scopes_of(self.wanted.scoping.as_ref());
-        let limits =
-            self.wanted.connection.limits().iter().chain(scopes.iter().flat_map(Scope::limits));
-        limits.filter_map(RateLimit::configured_guard).max().unwrap_or_default()
     }
 
     /// Returns the slot of a request that was not processed, and gives it its former place.
