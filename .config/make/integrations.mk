@@ -74,10 +74,11 @@ test-upgrade: toolchain test-clients-binary clients/python/.venv/installed types
 test-upgrade-timed: test-clients-binary clients/python/.venv/installed ## Compare the JSON of the demo with that of previous releases, on an idle machine
 	$(UPGRADE_TESTS) -m timed
 
-# The tests of previous releases bound real time, so they run one after the other.
+# The tests of previous releases bound real time, so they run one after the other. The whole suite
+# of a client is one test here, so that test needs more than the usual time.
 .PHONY: upgrades
 upgrades: toolchain $(BINARY) clients/python/.venv/installed typescript-client $(TEMPORAL) ## The long form: build every release, and run all tests that their clients had (ONLY=758cafa)
-	export TURNSTILE_TEST_LONG=1 && $(UPGRADE_TESTS) -m "timed or not timed"
+	export TURNSTILE_TEST_LONG=1 && $(UPGRADE_TESTS) -m "timed or not timed" -o faulthandler_timeout=3600
 
 DEPLOY_TESTS = cd tests/deploy && \
 	PATH="$(PYTHON_TOOLS):$(abspath $(PROMETHEUS))/usr/bin:$(abspath $(KUBERNETES_TOOLS))/bin:$$PATH" $(PYTEST)
