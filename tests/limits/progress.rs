@@ -103,16 +103,26 @@ fn neutral_changes_change_no_grant_no_order_and_no_estimate() {
 /// In a scope, the heads of other scopes would pass those that wait for a probe.
 #[test]
 fn a_platform_that_reports_the_stated_limit_changes_no_grant_no_order_and_no_estimate() {
-    check_all(|script| {
-        // A pace spreads the room until the reset, so it notices a call that may have been
-        // overtaken, and a reset that is a nanosecond after the end of the period.
-        if !script.is_following() && !script.has_paced_quota() {
-            let mut plain = exact(script).without_scopes();
-            // The platform keeps its limits.
-            plain.steps.retain(|step| !matches!(step, Step::Limit(..)));
-            check_neutral(&plain, &[Neutral::FollowingItself]);
-        }
-    });
+    check_all(check_following_itself);
+}
+
+/// In these scenarios, a slot is given back after the period of its quota has ended.
+#[test]
+fn a_refund_from_the_previous_period_is_not_taken_for_the_use_of_other_programs() {
+    for seed in [50_631, 58_707, 94_432] {
+        check_following_itself(&Script::of(seed));
+    }
+}
+
+fn check_following_itself(script: &Script) {
+    // A pace spreads the room until the reset, so it notices a call that may have been
+    // overtaken, and a reset that is a nanosecond after the end of the period.
+    if !script.is_following() && !script.has_paced_quota() {
+        let mut plain = exact(script).without_scopes();
+        // The platform keeps its limits.
+        plain.steps.retain(|step| !matches!(step, Step::Limit(..)));
+        check_neutral(&plain, &[Neutral::FollowingItself]);
+    }
 }
 
 fn check_neutral(script: &Script, changes: &[Neutral]) {

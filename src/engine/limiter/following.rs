@@ -258,6 +258,12 @@ impl Limiter {
         self.entry(limit).map_or(0, |entry| entry.state.used(now))
     }
 
+    /// Whether a limit is a calendar quota whose period has begun after the charge at `stamp`.
+    pub(crate) fn has_new_period(&self, limit: &RateLimit, stamp: LedgerTime) -> bool {
+        let state = self.entry(limit).map(|entry| &entry.state);
+        matches!(state, Some(LimitState::Quota(quota)) if !quota.is_of_this_period(stamp))
+    }
+
     /// When so many charges have left a limit that at most `most` count, with `amount` more.
     pub(crate) fn fits_at(
         &self,

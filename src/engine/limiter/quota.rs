@@ -99,9 +99,13 @@ impl<L: TimeLine> Quota<L> {
         }
     }
 
+    pub(super) fn is_of_this_period(&self, charged_at: Moment<L>) -> bool {
+        charged_at >= self.since
+    }
+
     /// Refunds up to `amount` of a charge of this period. Returns the refunded units.
     pub(super) fn refund(&mut self, charged_at: Moment<L>, amount: u32) -> u32 {
-        let refundable = if charged_at >= self.since { self.used } else { 0 };
+        let refundable = if self.is_of_this_period(charged_at) { self.used } else { 0 };
         let refunded = u32::try_from(refundable).unwrap_or(u32::MAX).min(amount);
         self.used -= u64::from(refunded);
         self.next = self.next.min(self.used);

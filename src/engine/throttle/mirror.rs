@@ -97,7 +97,8 @@ impl Mirror {
     /// never count there.
     pub(super) fn ungrant(&mut self, now: LedgerTime, slot: SlotReturn, number: GrantNumber) {
         self.pace.correct(now, slot.charge.stamp, slot.cost, Cost::ZERO);
-        self.trackers.given_back(slot.cost, |call| call.number == number);
+        self.trackers
+            .given_back(&self.limiter, slot.charge.stamp, slot.cost, |call| call.number == number);
     }
 
     /// See [`BudgetTrackers::count`].
@@ -376,14 +377,16 @@ impl Mirror {
             AdjustmentOutcome::Released { request, charge, refunded } => {
                 self.limiter.refund(stamp, charge, refunded);
                 self.pace.correct(stamp, charge.stamp, refunded, Cost::ZERO);
-                self.trackers.given_back(refunded, |call| call.request == request);
+                self.trackers.given_back(&self.limiter, charge.stamp, refunded, |call| {
+                    call.request == request
+                });
                 self.has_room_since(stamp);
             }
             AdjustmentOutcome::Reconciled { charge, refunded, overage } => {
                 self.limiter.refund(stamp, charge, refunded);
                 self.limiter.charge_overage(stamp, overage);
                 self.pace.correct(stamp, charge.stamp, refunded, overage);
-                self.trackers.correct(refunded, overage);
+                self.trackers.correct(&self.limiter, charge.stamp, refunded, overage);
                 if refunded != Cost::ZERO {
                     self.has_room_since(stamp);
                 }

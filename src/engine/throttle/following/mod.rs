@@ -129,17 +129,31 @@ impl BudgetTrackers {
         self.0 = std::mem::take(&mut self.0).into_iter().filter(applies).chain([tracker]).collect();
     }
 
-    /// Corrects earlier grants by what their calls have not used, and by what the calls have used
-    /// beyond their estimates.
-    pub(super) fn correct(&mut self, unused: Cost, more: Cost) {
+    /// Corrects the grants of the charge at `stamp` by what their calls have not used, and by what
+    /// the calls have used beyond their estimates.
+    pub(super) fn correct(
+        &mut self,
+        limiter: &Limiter,
+        stamp: LedgerTime,
+        unused: Cost,
+        more: Cost,
+    ) {
         for BudgetTracker { limit, calls, .. } in &mut self.0 {
+            // The refund would make as much of the new period look like the use of other programs.
+            let unused = if limiter.has_new_period(limit, stamp) { Cost::ZERO } else { unused };
             calls.correct(limit.amount_of(unused), limit.amount_of(more));
         }
     }
 
     /// Takes back the slot of a call that was not made.
-    pub(super) fn given_back(&mut self, cost: Cost, is_meant: impl Fn(Granted) -> bool) {
-        self.correct(cost, Cost::ZERO);
+    pub(super) fn given_back(
+        &mut self,
+        limiter: &Limiter,
+        stamp: LedgerTime,
+        cost: Cost,
+        is_meant: impl Fn(Granted) -> bool,
+    ) {
+        self.correct(limiter, stamp, cost, Cost::ZERO);
         for tracker in &mut self.0 {
             tracker.given_back(&is_meant);
         }
