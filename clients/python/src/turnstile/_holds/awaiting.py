@@ -20,6 +20,8 @@ from functools import cached_property, partial
 from types import FrameType
 from typing import Any, NamedTuple, TypeAlias
 
+from .._base.stacks import current_frames
+
 Work: TypeAlias = "int | asyncio.Future[Any] | concurrent.futures.Future[Any]"
 """Something to wait for: a thread by its identifier, a task or a future."""
 
@@ -98,7 +100,7 @@ class Waits:
 
     @cached_property
     def _stacks(self) -> dict[int, FrameType]:
-        stacks = sys._current_frames()
+        stacks = current_frames()
         # This frame would form a cycle, which keeps all frames until a garbage collection.
         stacks[threading.get_ident()] = _outside_package(sys._getframe())
         return stacks

@@ -20,6 +20,7 @@ from concurrent.futures import Executor
 from dataclasses import dataclass, field
 from types import FrameType
 
+from .._base.stacks import current_frames
 from .._check import NANOS
 from .._wire.pending import PendingAcquire
 
@@ -165,7 +166,7 @@ def _is_leaving() -> bool:
 
 def _main_stack() -> list[FrameType]:
     """Innermost first."""
-    frames, frame = [], sys._current_frames().get(threading.main_thread().ident or 0)
+    frames, frame = [], current_frames().get(threading.main_thread().ident or 0)
     while frame is not None:
         frames.append(frame)
         frame = frame.f_back
