@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 import sys
+from operator import methodcaller
 from types import FrameType
 
 
@@ -13,10 +14,12 @@ def current_frames() -> dict[int, FrameType]:
     CPython 3.11 allocates the frames while it locks its list of threads. A collection that frees a
     ``threading.local`` needs the same lock, which deadlocks the whole process.
     """
-    was_enabled = gc.isenabled()
-    try:
-        gc.disable()
+    if not gc.isenabled():
         return sys._current_frames()
+    frames: dict[int, FrameType]
+    try:
+        # No bytecode runs between these calls, so no thread, signal or fork sees the pause.
+        _, frames, _ = map(methodcaller("__call__"), (gc.disable, sys._current_frames, gc.enable))
     finally:
-        if was_enabled:
-            gc.enable()
+        gc.enable()
+    return frames
