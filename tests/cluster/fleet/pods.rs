@@ -9,7 +9,8 @@ use serde_json::{Value, json};
 
 use crate::name_server::{NameServer, Record};
 use crate::support::{
-    ServerProcess, eventually, free_addresses, remove_settings, temporary_directory, turnstile,
+    ServerProcess, TEST_BUILD, eventually, free_addresses, remove_settings, temporary_directory,
+    turnstile,
 };
 
 pub(crate) const NAME: &str = "pods.example";
@@ -96,7 +97,7 @@ pub(crate) const WORKERS: &str = "workers";
 /// The example with the flags of `node` as its variables.
 fn worker_like(node: &Command) -> Command {
     let mut worker =
-        Command::new(Path::new(node.get_program()).with_file_name("examples/connectors_worker"));
+        Command::new(Path::new(TEST_BUILD).with_file_name("examples/connectors_worker"));
     remove_settings(&mut worker);
     for flag in node.get_args().filter_map(|word| word.to_str()?.strip_prefix("--")) {
         let (name, value) = flag.split_once('=').unwrap_or((flag, "true"));
