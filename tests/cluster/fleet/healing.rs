@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use serde_json::json;
 use tokio::task::JoinHandle;
 use turnstile::admin::Role;
+use turnstile::engine::healing::RESTART_GRACE;
 use turnstile::{
     CannotHeal, ClusterConfig, Connection, Node, NodeConfig, RateLimit, StartError, Throttler,
 };
@@ -168,7 +169,9 @@ async fn every_fleet_heals_in_time() {
             outages.len(),
             runs(20)
         );
-        assert!(longest <= HEALED_WITHIN + HOLD + DELAY * u32::from(stay_listed));
+        // A listed pod that refuses connections may be restarting, and gives no proof of its end.
+        let doubt = if stay_listed { RESTART_GRACE + DELAY } else { Duration::ZERO };
+        assert!(longest <= HEALED_WITHIN + HOLD + doubt);
     }
 }
 
