@@ -30,6 +30,7 @@ from turnstile import (
     WrongType,
     _process,
 )
+from turnstile._base.stacks import current_frames
 from turnstile._wire.pending import HeldSlot
 
 SPACING = 0.3
@@ -317,7 +318,7 @@ def test_a_client_closed_during_its_first_call_starts_no_session(name: str) -> N
     with _process._lock():
         caller.start()
         wait_until(
-            lambda: sys._current_frames()[caller.ident or 0].f_code.co_name == "sessions",
+            lambda: current_frames()[caller.ident or 0].f_code.co_name == "sessions",
             what="a call that waits for the lock",
         )
         # Like `close`, which also needs the lock.

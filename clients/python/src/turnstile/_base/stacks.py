@@ -1,25 +1,42 @@
-"""Reads the stacks of other threads."""
+"""Reads the stacks and exceptions of other threads without a deadlock.
+
+Up to CPython 3.11, these functions of ``sys`` can start a garbage collection while they lock the
+list of threads. The whole process then freezes if the collection frees a ``threading.local``, or
+yields to a thread that starts or ends, because both need the same lock.
+"""
 
 from __future__ import annotations
 
 import gc
 import sys
+from collections.abc import Callable
 from operator import methodcaller
 from types import FrameType
+from typing import TypeVar
+
+_T = TypeVar("_T")
 
 
 def current_frames() -> dict[int, FrameType]:
-    """``sys._current_frames()``, without a garbage collection inside the call.
+    """The innermost frame of each thread."""
+    return _without_collection(sys._current_frames)
 
-    CPython 3.11 allocates the frames while it locks its list of threads. A collection that frees a
-    ``threading.local`` needs the same lock, which deadlocks the whole process.
-    """
-    if not gc.isenabled():
-        return sys._current_frames()
-    frames: dict[int, FrameType]
+
+def handled_exception(thread: int) -> object:
+    """The exception that a thread is handling, or ``None``."""
+    handled: object = _without_collection(sys._current_exceptions).get(thread)
+    # Python 3.11 and earlier return a tuple of type, exception and traceback.
+    return handled[1] if isinstance(handled, tuple) else handled
+
+
+def _without_collection(read: Callable[[], _T]) -> _T:
+    if sys.version_info >= (3, 12) or not gc.isenabled():
+        return read()
+    result: _T
     try:
         # No bytecode runs between these calls, so no thread, signal or fork sees the pause.
-        _, frames, _ = map(methodcaller("__call__"), (gc.disable, sys._current_frames, gc.enable))
-    finally:
+        _, result, _ = map(methodcaller("__call__"), (gc.disable, read, gc.enable))
+    except BaseException:
         gc.enable()
-    return frames
+        raise
+    return result

@@ -20,7 +20,7 @@ from concurrent.futures import Executor
 from dataclasses import dataclass, field
 from types import FrameType
 
-from .._base.stacks import current_frames
+from .._base.stacks import current_frames, handled_exception
 from .._check import NANOS
 from .._wire.pending import PendingAcquire
 
@@ -141,10 +141,7 @@ def _current_interrupt_id() -> int | None:
     """Identifies the interrupt that the main thread is handling, or that has ended it."""
     if getattr(sys, "last_type", None) is KeyboardInterrupt and _has_ended():
         return id(KeyboardInterrupt)
-    handled: object = sys._current_exceptions().get(threading.main_thread().ident or 0)
-    # Python 3.11 and earlier return a tuple of type, exception and traceback.
-    error = handled[1] if isinstance(handled, tuple) else handled
-    return _interrupt_id(error)
+    return _interrupt_id(handled_exception(threading.main_thread().ident or 0))
 
 
 def _interrupt_id(error: object) -> int | None:
