@@ -5,8 +5,10 @@ from __future__ import annotations
 import atexit
 import logging
 import sys
+import threading
 from collections.abc import Sequence
 from concurrent.futures import wait
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import TypeAlias
 
@@ -14,6 +16,7 @@ from . import _check
 from ._base.locks import after_fork, new_lock
 from ._base.log import ClientLog, Logger, check_logger
 from ._base.spelling import DEFAULT_NODE, variable
+from ._base.threads import start_detached
 from ._holds.calls import FLUSH_SECONDS
 from ._ids import IdOptions
 from ._penalty import Penalty, penalize
@@ -148,8 +151,20 @@ class SessionHandle:
             self._own_node.stop()
 
     def _close(self) -> None:
+        self._is_closed = True
+        # A finalizer can close a client in the very thread that holds the lock.
+        if _lock().locked():
+            # No thread can start while the interpreter shuts down.
+            with suppress(RuntimeError):
+                closer = threading.Thread(target=self._release_sessions, daemon=True)
+                start_detached(closer)
+                closer.join(FLUSH_SECONDS)
+                return
+        self._release_sessions()
+
+    def _release_sessions(self) -> None:
         with _lock():
-            sessions, self._sessions, self._is_closed = self._sessions, None, True
+            sessions, self._sessions = self._sessions, None
             # Before Python exits, `_close_all` has already removed all sessions.
             if (
                 sessions is None

@@ -204,6 +204,7 @@ class Turnstile(BlockingThrottling):
 
     def _take_over(self, permit: bytes) -> Lease:
         session = self._handle.sessions.first
+        session.check_may_wait()
         return session.keep_hold(permit, session.take_over(permit).result())
 
     def _acquire(self, pending: PendingAcquire) -> Slot:
@@ -213,6 +214,7 @@ class Turnstile(BlockingThrottling):
         inner = InnerCall.of(pending, first.cluster, blocks=True)
         pending.is_inner = inner is not None and bool(inner.outers)
         session = first if pending.is_inner else sessions.session_for(pending)
+        session.check_may_wait()
         pending.joined_thread = joined_thread()
         span = begin_wait(pending)
         try:

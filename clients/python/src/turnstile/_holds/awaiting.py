@@ -20,7 +20,7 @@ from functools import cached_property, partial
 from types import FrameType
 from typing import Any, NamedTuple, TypeAlias
 
-from .._base.stacks import current_frames
+from .._base.stacks import current_frames, locals_of, walk_stack
 
 Work: TypeAlias = "int | asyncio.Future[Any] | concurrent.futures.Future[Any]"
 """Something to wait for: a thread by its identifier, a task or a future."""
@@ -81,7 +81,7 @@ class Waits:
         if isinstance(work, int):
             for frame in self._frames(work):
                 if _name_of(frame) == "concurrent.futures.thread.run":
-                    yield getattr(frame.f_locals.get("self"), "future", None)
+                    yield getattr(locals_of(frame).get("self"), "future", None)
         elif isinstance(work, concurrent.futures.Future):
             for callback in list(getattr(work, "_done_callbacks", ())):
                 yield _woken_by(callback, work)
@@ -93,10 +93,7 @@ class Waits:
                     yield getattr(work.get_loop(), "_thread_id", None)
 
     def _frames(self, thread: int) -> Iterator[FrameType]:
-        frame = self._stacks.get(thread)
-        while frame is not None:
-            yield frame
-            frame = frame.f_back
+        return walk_stack(self._stacks.get(thread))
 
     @cached_property
     def _stacks(self) -> dict[int, FrameType]:
@@ -122,7 +119,7 @@ def _awaited_in(frame: FrameType) -> list[Work]:
     name = _name_of(frame)
     if not name.startswith(("threading.join", "concurrent.futures._base.")):
         return []
-    variables = frame.f_locals
+    variables = locals_of(frame)
     if variables.get("timeout") is not None:
         return []
     # The thread may have gone on, and deleted a variable.

@@ -20,7 +20,7 @@ from concurrent.futures import Executor
 from dataclasses import dataclass, field
 from types import FrameType
 
-from .._base.stacks import current_frames, handled_exception
+from .._base.stacks import current_frames, handled_exception, locals_of, walk_stack
 from .._check import NANOS
 from .._wire.pending import PendingAcquire
 
@@ -158,13 +158,9 @@ def _has_ended() -> bool:
 def _is_leaving() -> bool:
     """A program that has caught the interrupt, and joins a pool, wants the pool's results."""
     exits = (frame for frame in _main_stack() if frame.f_code is Executor.__exit__.__code__)
-    return any(_interrupt_id(frame.f_locals.get("exc_val")) for frame in exits) or _has_ended()
+    return any(_interrupt_id(locals_of(frame).get("exc_val")) for frame in exits) or _has_ended()
 
 
 def _main_stack() -> list[FrameType]:
     """Innermost first."""
-    frames, frame = [], current_frames().get(threading.main_thread().ident or 0)
-    while frame is not None:
-        frames.append(frame)
-        frame = frame.f_back
-    return frames
+    return list(walk_stack(current_frames().get(threading.main_thread().ident or 0)))

@@ -40,7 +40,7 @@ from .._wire.grpc import NodeFailed
 from .._wire.link import ANSWER_TIMEOUT_SECONDS, Link, connect, connect_timeout
 from .._wire.pending import HeldSlot, PendingAcquire, UnaryCall
 from ..credentials import Credentials
-from ..errors import Closed, NestedCall, TurnstileError
+from ..errors import Closed, NestedCall, TurnstileError, Unavailable
 from ..v1 import throttle_pb2 as v1
 from .causes import CauseLookups
 from .interrupt import InterruptWatch
@@ -235,6 +235,14 @@ class Session:
         self._is_exiting = is_exiting
         self._is_closing = True
         self._wake()
+
+    def check_may_wait(self) -> None:
+        """Raises :class:`Unavailable` in the session's own thread, which would wait for itself."""
+        if self._thread is threading.current_thread():
+            raise Unavailable(
+                "a finalizer or a log handler runs in the client's own thread, and cannot wait for "
+                "a node there. Close generators explicitly, or make this call in another thread"
+            )
 
     def wait_closed(self) -> None:
         """Waits for the end of the thread, after :meth:`close`."""

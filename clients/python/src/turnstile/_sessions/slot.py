@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from concurrent.futures import Future
+from concurrent.futures import Future, wait
 from functools import partial
 
 from google.protobuf.message import DecodeError
@@ -16,7 +16,7 @@ from .._holds.keeper import NodeLease
 from .._wire.grpc import PROTOCOL_ERROR
 from .._wire.pending import HeldSlot, UnaryCall
 from .._wire.report import Report
-from ..errors import NotOpen, Refused
+from ..errors import NotOpen, Refused, Unavailable
 from ..permit import Reconciled, TokenCount, Usage
 from ..v1 import throttle_pb2 as v1
 from .session import Session
@@ -132,7 +132,12 @@ class SessionSlot:
 
     def reconcile(self, usage: Usage) -> Reconciled:
         """Reports the tokens that the call used, and waits for the result."""
-        return _to_reconciled(self._reconcile(usage).result())
+        response = self._reconcile(usage)
+        self._session.check_may_wait()
+        # A finalizer may hold a lock, such as a log handler's, that stops the session's own timer.
+        if not wait([response], _RECONCILE_TIMEOUT_SECONDS + 1).done:
+            raise Unavailable(f"no node answered within {_RECONCILE_TIMEOUT_SECONDS:g} s")
+        return _to_reconciled(response.result())
 
     async def reconcile_async(self, usage: Usage) -> Reconciled:
         """Same as :meth:`reconcile`, for asyncio."""
