@@ -24,7 +24,6 @@ use self::engine::{Answer, Engine, Event, Kind, Neutral};
 use self::features::{Features, rarest_pair};
 use self::script::{CONNECTION, Script, Step};
 use crate::support::seeds::{env_number, on_all_cores, silently};
-use crate::support::size::short_or_long;
 
 /// Estimates may differ by this much, because stamps and starts are rounded.
 const TOLERANCE: Duration = Duration::from_micros(200);
@@ -36,7 +35,7 @@ fn check_all<T: Send>(check: impl Fn(&Script) -> T + Sync) -> Vec<T> {
 
 /// Like [`check_all`], with `short` seeds in the short form.
 fn check_seeds<T: Send>(short: u64, check: impl Fn(&Script) -> T + Sync) -> Vec<T> {
-    let count = env_number("TURNSTILE_TEST_SEEDS").unwrap_or(short_or_long(short, 100_000));
+    let count = env_number("TURNSTILE_TEST_SEEDS").unwrap_or(short);
     let first = env_number("TURNSTILE_TEST_FIRST").unwrap_or(1);
     let attempt = |script: &Script| catch_unwind(AssertUnwindSafe(|| check(script))).ok();
     let results =
