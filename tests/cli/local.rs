@@ -173,6 +173,21 @@ fn programs_that_start_at_once_share_one_node_and_its_limit() {
 }
 
 #[test]
+fn a_runtime_directory_may_be_too_deep_for_a_socket_if_there_is_a_home_directory() {
+    let user = User::new();
+    let deep = user.temporary.path().join("deep".repeat(30));
+    fs::create_dir(&deep).unwrap();
+    let node = FoundNode::by(&mut user.in_login(&deep));
+    assert_eq!(ready_line(&mut user.in_login(&deep)), node.0);
+    assert_eq!(user.node(), node.0);
+    assert!(node.grants("1/60s"));
+
+    let refused = run(user.in_login(&deep).env("HOME", deep.join("missing")));
+    assert_ne!(refused.code, Some(0));
+    assert!(refused.stderr.contains("node.sock is too long for a socket"), "{}", refused.stderr);
+}
+
+#[test]
 fn a_node_that_replaces_a_killed_one_first_holds_back_one_window() {
     let user = User::new();
     let first = run_patiently(&mut user.request("acquire", "1/1s"));

@@ -73,6 +73,11 @@ pub(crate) enum LocalError {
          XDG_RUNTIME_DIR to directories of your own", path.display()
     )]
     NotPrivate { path: PathBuf },
+    #[error(
+        "{} is too long for a socket, whose path may have about 100 bytes; set XDG_RUNTIME_DIR to \
+         a shorter directory, or HOME to a directory of your own", socket.display()
+    )]
+    LongPath { socket: PathBuf },
     /// Another node would grant the same slots again.
     #[error("the node at {} does not answer; end it to get a new one", socket.display())]
     Silent {
@@ -123,8 +128,8 @@ pub(crate) fn find_or_start(args: &LocalArgs) -> Result<Ready, LocalError> {
     let idle_timeout = args.idle_timeout.unwrap_or(DEFAULT_IDLE_TIMEOUT);
     let mut flags: Vec<OsString> =
         vec![format!("--idle-timeout={}ns", idle_timeout.as_nanos()).into()];
-    let shared =
-        [("--shared-socket", sockets.for_new_node()), ("--shared-record", record.as_deref())];
+    let socket = sockets.for_new_node()?;
+    let shared = [("--shared-socket", socket), ("--shared-record", record.as_deref())];
     for (flag, path) in shared {
         flags.extend(path.into_iter().flat_map(|path| [flag.into(), path.into()]));
     }
@@ -144,7 +149,7 @@ pub(crate) fn find_or_start(args: &LocalArgs) -> Result<Ready, LocalError> {
     // The runtime directory if there is one.
     let log = locked().next_back().map(|directory| directory.join(format!("{name}.log")));
     let ready = start(&flags, &log.unwrap_or_default())?;
-    sockets.remember(sockets.for_new_node());
+    sockets.remember(socket);
     sockets.link_for_former_releases();
     Ok(ready)
 }

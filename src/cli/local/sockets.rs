@@ -9,7 +9,7 @@
 use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::os::unix::fs::{FileTypeExt as _, symlink};
-use std::os::unix::net::UnixStream;
+use std::os::unix::net::{SocketAddr, UnixStream};
 use std::path::{Path, PathBuf};
 
 use super::directories::{Directories, is_private};
@@ -36,9 +36,18 @@ impl Sockets {
         }
     }
 
-    /// The socket that a new node binds.
-    pub(super) fn for_new_node(&self) -> Option<&Path> {
-        self.runtime.as_deref()
+    /// The socket that a new node binds. A node with a record in the home directory needs none.
+    ///
+    /// # Errors
+    /// [`LocalError::LongPath`] if programs would have no way to find the node.
+    pub(super) fn for_new_node(&self) -> Result<Option<&Path>, LocalError> {
+        match self.runtime.as_deref() {
+            Some(path) if SocketAddr::from_pathname(path).is_ok() => Ok(Some(path)),
+            Some(path) if self.in_home.is_none() => {
+                Err(LocalError::LongPath { socket: path.to_owned() })
+            }
+            _ => Ok(None),
+        }
     }
 
     /// Whether a node has ended while it was used. Only valid if none runs.
