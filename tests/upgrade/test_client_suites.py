@@ -14,9 +14,10 @@ import os
 import re
 import shutil
 import sys
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from fnmatch import fnmatchcase
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import pytest
 from harness import ROOT
@@ -93,10 +94,11 @@ def deferring_eagerly(folder: Path, copy: Path, default: str, eager: str) -> Pat
 
 
 @pytest.fixture
-def variables(tmp_path: Path) -> dict[str, str]:
+def variables() -> Iterator[dict[str, str]]:
     """Keeps the tests away from the local node of the user."""
-    (tmp_path / "home").mkdir(mode=0o700)
-    return dict.fromkeys(("HOME", "XDG_RUNTIME_DIR", "TMPDIR"), str(tmp_path / "home"))
+    # Below `tmp_path`, the paths of Unix sockets would be too long.
+    with TemporaryDirectory(ignore_cleanup_errors=True) as home:
+        yield dict.fromkeys(("HOME", "XDG_RUNTIME_DIR", "TMPDIR"), home)
 
 
 @forms(SHORT_PYTHON)
