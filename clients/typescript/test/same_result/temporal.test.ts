@@ -11,6 +11,7 @@ import type { ActivityOptions } from "@temporalio/workflow";
 
 import { Turnstile, type AnyConnection } from "../../src/index.js";
 import { withTurnstile } from "../../src/temporal/index.js";
+import sdk from "../../src/temporal/sdk.cjs";
 import { gate } from "../support/holds.js";
 import {
   firstLine,
@@ -43,6 +44,8 @@ import type { Settings } from "./temporal_worker.js";
 const HOUR = 3600;
 const PATIENCE_MS = 240_000;
 const WORKER = fileURLToPath(new URL("temporal_worker.js", import.meta.url));
+/** An earlier SDK reports no retry policy, so its activities wait within their first attempt. */
+const CAN_DEFER = sdk.sdkVersion().localeCompare("1.13.2", "en", { numeric: true }) >= 0;
 /** An overloaded server can lose a task that it has started. Only a time-out brings that back. */
 const RETRIED = {
   heartbeatTimeout: "90s",
@@ -127,14 +130,14 @@ test("programs on Temporal", { skip, concurrency: true }, async (suite) => {
         let isOver = false;
         void result.catch(() => undefined).then(() => (isOver = true));
         const isStuck = async () =>
-          calls.length >= 6 && (await waitersOf(node.address, connection)) > 0;
+          calls.length >= (CAN_DEFER ? 6 : 3) && (await waitersOf(node.address, connection)) > 0;
         await until(
           "the program ends or waits",
           async () => (await setTimeout(50, isOver)) || (await isStuck()),
           PATIENCE_MS,
         );
         await rest?.giveBack();
-        assert.equal(deferrals > 0, turnstile !== undefined);
+        assert.equal(deferrals > 0, CAN_DEFER && turnstile !== undefined);
         return { result: (await result) as unknown, calls };
       };
     const inOrder = { calls: 5, isSequential: true, runsAgain: true };
