@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import os
+import time
 from functools import partial
 
+from billiard.connection import Connection as Pipe
 from celery import Celery, Task, chord
 from celery.signals import task_retry, task_revoked
 
@@ -112,6 +114,15 @@ def create_worker_app() -> Celery:
     def note_discard(request, **_):
         app.backend.client.sadd("discarded", request.id)
 
+    write = Pipe._send
+
+    def write_slowly(pipe, data, *rest):
+        """Pauses between the length and the body of a large result, as a busy pod can."""
+        write(pipe, data, *rest)
+        if len(data) == 4 and app.backend.client.exists("slow pipes"):
+            time.sleep(0.2)
+
+    Pipe._send = write_slowly
     task_retry.connect(note_deferral, weak=False)
     task_revoked.connect(note_discard, weak=False)
     return app

@@ -248,10 +248,12 @@ def test_a_deploy_midway(compare):
         arrived, released = run.stall("/items/1")
         task = service.send("import_or_skip", run.account, list(range(6)))
         assert arrived.wait(PATIENCE)
+        service.store.set("slow pipes", 1)
         former = service.worker
         former.terminate()
         released.set()
         assert former.wait(PATIENCE) == 0
+        service.store.delete("slow pipes")
         # Calls that have room go on while the worker shuts down.
         assert len(run.platform.calls) >= 4
         service.worker = service.start_worker()

@@ -27,7 +27,7 @@ from .delay import send_later
 from .inheritance import headers_of, niceness_of
 from .message import Message
 from .pool import WORKER_LANES, Occupant, pool_lock
-from .shutdown import seconds_left
+from .shutdown import seconds_left, wait_for_consumer_stop
 from .state import store_retry
 
 _TICKETS_HEADER = "turnstile_tickets"
@@ -281,6 +281,8 @@ class TaskRun(Job):
         retry = Retry(exc=reason.error, when=countdown, sig=signature)
         store_retry(self._task, retry)
         self._send(signature.set(countdown=countdown))
+        # The time limit must not fail a task that has been sent.
+        wait_for_consumer_stop(self._ends_at - 1)
         raise retry from None
 
     def _reason(self, error: BaseException | None) -> _Reason | None:

@@ -8,6 +8,8 @@ import struct
 import threading
 import weakref
 
+import celery
+from billiard.process import current_process  # type: ignore[import-untyped]
 from celery.signals import worker_shutting_down
 
 from .._base import time
@@ -21,10 +23,14 @@ _CLOSING_SECONDS = 20.0
 _CHECK_SECONDS = 0.5
 """How often a process with a waiting task checks for a shutdown."""
 
+_CONSUMER_STOP_SECONDS = 6.0
+"""The event loop sees a shutdown when it next wakes. The pool's timer wakes it every 5 s."""
+
 _CLOSING_AT = struct.Struct("d")
 
 # Mapped at import, before the pool forks. The monotonic clock is the same in all processes.
 _shared = mmap.mmap(-1, _CLOSING_AT.size)
+_consumer_has_stopped = mmap.mmap(-1, 1)
 _waiting_runs: weakref.WeakSet[Job] = weakref.WeakSet()
 _watcher: threading.Thread | None = None
 _lock = new_lock()
@@ -44,6 +50,25 @@ def seconds_left(run: Job) -> float:
             _watcher = threading.Thread(target=_watch, name="turnstile-celery", daemon=True)
             start_detached(_watcher)
     return math.inf
+
+
+def wait_for_consumer_stop(deadline: float) -> None:
+    """During a shutdown, blocks a prefork child until the main process has left its event loop.
+
+    A child reports a ``Retry`` in two writes. Before Celery 5.7, a loop that ends between them
+    corrupts the pipe: the task fails with ``WorkerLostError``, or the worker hangs.
+    """
+    (closing_at,) = _CLOSING_AT.unpack_from(_shared)
+    if closing_at and celery.VERSION < (5, 7) and hasattr(current_process(), "index"):
+        deadline = min(deadline, closing_at + _CONSUMER_STOP_SECONDS)
+        while not _consumer_has_stopped[0] and time.monotonic() < deadline:
+            time.sleep(0.02)
+
+
+def note_consumer_stop() -> None:
+    """Ends :func:`wait_for_consumer_stop`, unless the consumer only reconnects."""
+    if _CLOSING_AT.unpack_from(_shared)[0]:
+        _consumer_has_stopped[0] = 1
 
 
 def _watch() -> None:
