@@ -23,7 +23,7 @@ STRIP = "-Cstrip=debuginfo"
 
 # The names that need more than the default features: `server`, an adaptor, `local-async`, `client`.
 NOT_BY_DEFAULT = re.compile(
-    r"(api|adaptors)\b|.*_async$|client::(Allocation|Connect(Error)?\b|Credentials)|.*::connect$"
+    r"(api|adaptors)\b|.*_async\b|client::(Allocation|Connect(Error)?\b|Credentials)|.*::connect\b"
     r"|(InvalidSettings|Server|ServerError|Settings|SettingsBuilder)\b"
 )
 
