@@ -1,8 +1,9 @@
 """The tests that each release had for its clients pass with today's clients and today's node.
 
 A release lists the exceptions in ``client_tests_left_out.txt``, as ``LANGUAGE FILE`` or as
-``LANGUAGE FILE::TEST``, where ``*`` stands for any text. Many of these tests bound real time, so
-each has three attempts, and the short form runs only files in which a stall rarely matters.
+``LANGUAGE FILE::TEST``, where ``*`` stands for any text. The exceptions do not run, because some
+would hang. Many of the other tests bound real time, so each has three attempts, and the short form
+runs only files in which a stall rarely matters.
 
 The tests of jobs watch when a job is deferred, so they run with the option that restores that.
 """
@@ -22,7 +23,13 @@ from tempfile import TemporaryDirectory
 import pytest
 from harness import ROOT
 
-from client_packages import attempt, python_package, typescript_package, typescript_project
+from client_packages import (
+    PROGRAMS,
+    attempt,
+    python_package,
+    typescript_package,
+    typescript_project,
+)
 from releases import ATTEMPTS, FORMER, RELEASES, Release
 
 Failures = dict[str, str]
@@ -58,11 +65,24 @@ def forms(short: tuple[str, ...]) -> pytest.MarkDecorator:
     return pytest.mark.parametrize(("release", "selection"), cases)
 
 
+def left_out(release: Release) -> list[str]:
+    # Brackets are a part of the names of tests.
+    return [line.replace("[", "[[]") for line in release.listed("client_tests_left_out.txt")]
+
+
 def is_left_out(release: Release, language: str, name: str) -> bool:
     names = (f"{language} {name}", f"{language} {name.partition('::')[0]}")
-    # Brackets are a part of the names of tests.
-    patterns = (line.replace("[", "[[]") for line in release.listed("client_tests_left_out.txt"))
-    return any(fnmatchcase(one, pattern) for pattern in patterns for one in names)
+    return any(fnmatchcase(one, pattern) for pattern in left_out(release) for one in names)
+
+
+def without_left_out(release: Release, file: str, code: str) -> str:
+    """Disables the exceptions in a compiled file. Node 20 has no flag that skips tests by name."""
+
+    def replace(call: re.Match[str]) -> str:
+        is_exception = is_left_out(release, "typescript", f"{file}::{call[1]}")
+        return f'(() => {{}})("{call[1]}"' if is_exception else call[0]
+
+    return re.sub(r'\b(?:it|test|\w+\.test)\("([^"]*)"', replace, code)
 
 
 def assert_pass(
@@ -113,6 +133,9 @@ def test_the_python_tests_of_a_release_pass(
     flags.append("-Wignore::DeprecationWarning")
     # pytest cuts the lines of its summary to the width of the terminal.
     variables |= {"PYTHONPATH": str(package), "COLUMNS": "1000"}
+    shutil.copy(PROGRAMS / "leave_out.py", package)
+    flags.append("-pleave_out")
+    variables["LEFT_OUT"] = "\n".join(left_out(release))
 
     def run(names: list[str]) -> Failures:
         ran = attempt(sys.executable, "-m", "pytest", *flags, *names, cwd=tests, **variables)
@@ -176,9 +199,10 @@ def test_the_typescript_tests_and_examples_of_a_release_compile_and_pass(
     clock.write_text(source.replace(" as const", ""))
 
     def failures_of(file: str) -> Failures:
-        built = Path("build", file).with_suffix(".js")
+        built = (project / "build" / file).with_suffix(".js")
+        built.write_text(without_left_out(release, file, built.read_text()))
         node = ("node", "--disable-warning=TurnstileWarning", "--test-reporter=tap")
-        # A test that is left out may leave a worker running.
+        # A test that fails may leave a worker running.
         node += (f"--import={clock}", "--test-force-exit")
         ran = attempt("timeout", "--kill-after=10", "10m", *node, built, cwd=project, **variables)
         print(ran.stdout, ran.stderr)
