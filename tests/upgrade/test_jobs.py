@@ -17,9 +17,14 @@ CONNECTIONS = 9
 
 
 def ask(node, number, **more):
-    request = {"platform": "jobs", "connection": str(number), "rateLimit": PLACE, **more}
+    request = {"platform": "jobs", "connection": str(number), "rateLimit": PLACE}
     request |= {"scopes": [{"name": "user", "rateLimit": PLACE}], "deferAfterSeconds": 0}
-    return node.request("POST", "/v1/acquire", request)[1]
+    return node.request("POST", "/v1/acquire", request | more)[1]
+
+
+def first_permit(node, number):
+    """A busy node of the release may not decide in time, even if the slot is free."""
+    return wait_until(lambda: ask(node, number, deferAfterSeconds=10).get("permit"), what="a slot")
 
 
 def come_back(node, number, ticket):
@@ -35,7 +40,7 @@ def test_holds_are_renewed_and_ended_and_jobs_return_at_nodes_of_both_releases(
     # A group for each stage, so that all permits and tickets are those of the release.
     groups = [range(it * CONNECTIONS, (it + 1) * CONNECTIONS) for it in range(3)]
     former = fleet.any_node()
-    permits = {number: ask(former, number)["permit"] for group in groups for number in group}
+    permits = {number: first_permit(former, number) for group in groups for number in group}
     tickets = {number: ask(former, number)["ticket"] for number in permits}
 
     for place, group in enumerate(groups):
