@@ -171,7 +171,8 @@ def test_the_examples_contain_all_rust_code_of_the_pages(release):
         return "\n".join(line.strip() for line in text.splitlines())
 
     sources = [stripped(file.read_text()) for file in examples(release)]
-    pages = [page.read_text() for page in release.source.rglob("*.md")]
+    built = release.source / "target"
+    pages = [page.read_text() for page in release.source.rglob("*.md") if built not in page.parents]
     blocks = [block for page in pages for block in re.findall(r"```rust\n(.*?)```", page, re.S)]
     assert blocks
     for block in blocks:
