@@ -88,6 +88,12 @@ async fn any_node_shows_the_whole_cluster_and_what_happened_to_a_dead_one() {
     for (name, count, niceness) in [("C4", 5, 20), ("C7", 8, 20), ("C7", 8, 0)] {
         let fields = json!({ "cost": count, "niceness": niceness });
         waiting.push(wait(address, &with_fields(hourly(name, count), &fields)).await);
+        // Each owner measures its waits when it answers, and the owners answer at different
+        // moments. So the overview can rank two requests only if they arrived further apart.
+        eventually("the first request is clearly the oldest", async || {
+            get(address, "/v1/overview").await.json()["oldestWait"]["seconds"].as_f64() > Some(0.25)
+        })
+        .await;
     }
     let at = nodes[1].address();
     // The overview leaves out a node that has stalled. After a failover, it lists a connection only
@@ -117,15 +123,13 @@ async fn any_node_shows_the_whole_cluster_and_what_happened_to_a_dead_one() {
         shown = get(at, "/v1/overview?platform=test&connection=C7&offset=1").await.json();
         let waits = shown["waits"].as_array().unwrap().iter();
         let granted: u64 = waits.map(|it| it["count"].as_u64().unwrap()).sum();
-        shown["waiters"] == 3
-            && shown["queue"].is_object()
-            && (granted == 10 || had_failover().await)
+        let is_exact = granted == 10 && shown["oldestWait"]["connection"] == "C4";
+        shown["waiters"] == 3 && shown["queue"].is_object() && (is_exact || had_failover().await)
     })
     .await;
     let waiting_by_niceness =
         json!([{ "niceness": 0, "count": 1 }, { "niceness": 20, "count": 2 }]);
     assert_eq!(shown["waiting"], waiting_by_niceness);
-    assert!(shown["oldestWait"]["connection"] == "C4" || had_failover().await, "{shown}");
     assert_eq!(shown["queue"]["waiters"][0]["niceness"], 20, "{shown}");
 
     for node in &nodes {
