@@ -114,6 +114,14 @@ impl Account {
         self.budget(limit)?.known
     }
 
+    /// Whether a limit has had its opening probe, but has neither a reading nor a charge to show it.
+    pub(super) fn may_forget_probe(&self, now: LedgerTime) -> bool {
+        self.limits.iter().any(|&limit| {
+            self.budget(limit).is_some_and(|it| it.granted_at.is_some() && it.known.is_none())
+                && self.used(limit, now) == 0
+        })
+    }
+
     /// The count that is in force.
     pub(super) fn count(&self, limit: RateLimit) -> u64 {
         let reported = |it: Known| it.size.cast_unsigned().min(limit.highest_count().into());

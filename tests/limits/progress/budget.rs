@@ -62,7 +62,7 @@ pub(super) struct Budget {
     /// The place in the journal of the last reading's grant.
     read: Option<usize>,
     pub(super) known: Option<Known>,
-    granted_at: Option<LedgerTime>,
+    pub(super) granted_at: Option<LedgerTime>,
     /// The last request that was granted, and the time of the grant before.
     last: Option<(usize, Option<LedgerTime>)>,
     /// The opening probe's place in the journal, and the end of the wait for its report.

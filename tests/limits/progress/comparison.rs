@@ -138,13 +138,17 @@ impl<'a> Comparison<'a> {
         event.into_iter().for_each(|event| self.perform(event));
     }
 
-    /// The ledger may have forgotten a probe of a period that has ended. Then it holds the next
-    /// call for the rest of its second.
+    /// A refund undoes a probe only while the ledger counts its charge. And if a probe is undone
+    /// after its report, a quota's probe interval counts from the start of ledger time.
     fn may_give_back(&self, number: usize) -> bool {
         let stamp = self.engine.grants[&number].charge.stamp;
         let is_over = super::script::period_of(stamp).end <= self.ledger_now();
-        let is_following_quota = |it: &RateLimit| it.is_following() && it.calendar().is_some();
-        let is_unsure = is_over && self.script.limits.iter().flatten().any(is_following_quota);
+        let is_old = stamp + ticks(SHORTEST_WINDOW - 1) <= self.ledger_now();
+        let is_reported =
+            self.history.iter().any(|(it, _)| matches!(it, Event::Report(of, ..) if *of == number));
+        let mut following = self.script.limits.iter().flatten().filter(|it| it.is_following());
+        let is_unsure = following
+            .any(|it| if it.calendar().is_some() { is_over || is_reported } else { is_old });
         !is_unsure && !self.mixed.contains(&number)
     }
 
@@ -252,7 +256,25 @@ impl<'a> Comparison<'a> {
         assert_eq!((owner.shard.keys(), ledger.tracked(), ledger.limit_violations()), (0, 0, 0));
     }
 
+    /// An owner may drop an idle account from memory, and then sends an opening probe again. The
+    /// specification does not say when, so a reset makes both sides forget.
+    fn reset_idle_accounts(&mut self, request: &Request) {
+        for &account in request.costs.keys() {
+            let waits_here = |it: &Request| it.away.is_none() && it.costs.contains_key(&account);
+            if !self.rules.requests.values().any(waits_here)
+                && self.rules.accounts[account].may_forget_probe(self.ledger_now())
+            {
+                self.perform(Event::Adjust(account, Adjustment::Reset(())));
+            }
+        }
+    }
+
     fn perform(&mut self, event: Event) {
+        if let Event::Ask(number, ask) = &event
+            && self.engine.owner.commit_delay.is_zero()
+        {
+            self.reset_idle_accounts(&request(*number, ask));
+        }
         let answers = self.engine.perform(&event);
         self.features.note(&event, &answers, (&self.asks, &self.rules.accounts));
         self.history.push((event.clone(), answers.clone()));
