@@ -14,6 +14,9 @@
 //! budget gets back the average of its calls. And a bucket keeps a unit that may have begun to leak
 //! before the next charge counts: if their stamps differ by a nanosecond, or if the start of that
 //! call is not reported yet.
+//!
+//! With following limits, they also leave out the refunds of `may_give_back`, the readings of a
+//! bucket beside concurrency slots, and whether an idle account sends a second opening probe.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -149,15 +152,21 @@ impl<'a> Comparison<'a> {
         let mut following = self.script.limits.iter().flatten().filter(|it| it.is_following());
         let is_unsure = following
             .any(|it| if it.calendar().is_some() { is_over || is_reported } else { is_old });
-        !is_unsure && !self.mixed.contains(&number)
+        // The owner's record of calls takes back even a slot from before a reset.
+        let is_reset = |it: &Event| matches!(it, Event::Adjust(_, Adjustment::Reset(())));
+        let was_reset = self.script.is_following() && self.events_since_grant(number).any(is_reset);
+        !is_unsure && !was_reset && !self.mixed.contains(&number)
     }
 
     /// Whether an operator has deleted limits since a grant. Until the next request, no limit would
     /// take its reading.
     fn has_outlived_limits(&self, number: usize) -> bool {
-        let is_grant = |it: &Answer| (it.0, it.1) == (number, Kind::Granted);
-        let mut since = self.history.iter().rev().take_while(|it| !it.1.iter().any(is_grant));
-        since.any(|(event, _)| matches!(event, Event::Limit(_, None)))
+        self.events_since_grant(number).any(|event| matches!(event, Event::Limit(_, None)))
+    }
+
+    fn events_since_grant(&self, number: usize) -> impl Iterator<Item = &Event> {
+        let is_grant = move |it: &Answer| (it.0, it.1) == (number, Kind::Granted);
+        self.history.iter().rev().take_while(move |it| !it.1.iter().any(is_grant)).map(|it| &it.0)
     }
 
     /// A reading for each following limit of a request. `None` if the refill of a bucket since its
@@ -170,7 +179,10 @@ impl<'a> Comparison<'a> {
             let size = if is_bucket { limit.request_count().get() } else { told.size };
             let [least, most] = [age.saturating_sub(PRECISION), age + PRECISION]
                 .map(|time| refill(limit, size.into(), time));
-            (least == most).then(|| Reading {
+            // A first reading depends on the bucket's fill at the grant, before the start's report.
+            let awaits_start =
+                is_bucket && self.script.has_places() && self.engine.owner.commit_delay.is_zero();
+            (least == most && !awaits_start).then(|| Reading {
                 source: limit.follow().unwrap().source,
                 dimension: limit.dimension(),
                 limit: size.try_into().unwrap(),

@@ -142,13 +142,11 @@ impl Engine {
             Event::Report(number, ref readings, max_pause) => {
                 let permit = (&self.acquires[&number], &self.grants[&number]);
                 self.owner.observe(permit, readings.clone(), max_pause);
+                // Otherwise a verdict could set the owner's ledger time back to before the reading.
+                self.owner.now = self.owner.now + Duration::from_nanos(50);
             }
         }
         let mut answers = self.answers();
-        if matches!(event, Event::Report(..)) {
-            // A verdict may have set the owner's ledger time back to just before the reading.
-            self.owner.now = self.owner.now + Duration::from_nanos(50);
-        }
         self.events += 1;
         if self.events.is_multiple_of(EVENTS_PER_LANES_CHECK) {
             self.owner.shard.assert_lanes_consistent();
