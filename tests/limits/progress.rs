@@ -74,6 +74,20 @@ fn the_engine_grants_what_the_specification_grants() {
     assert!(count >= scenarios.len() / 50, "only {count} scenarios have {pair:?}");
 }
 
+/// The remainder has capacity for a call that costs more than the count, but `up_to` has not.
+#[test]
+fn an_owner_does_not_keep_proposing_a_call_beyond_up_to() {
+    Comparison::play(&exact(&Script::of(23_777)), 0);
+}
+
+/// A call that costs more than a count of tokens is next to a call without tokens.
+#[test]
+fn a_call_that_must_be_charged_alone_changes_no_order() {
+    for seed in [3_291, 14_948, 20_579, 27_398] {
+        Comparison::play(&exact(&Script::of(seed)), 0);
+    }
+}
+
 #[test]
 fn slow_commits_only_delay_grants() {
     check_all(|script| drop(Comparison::play(script, 1 + u32::from(script.steps.len() % 2 == 0))));

@@ -289,10 +289,11 @@ impl Limiter {
         niceness: Niceness,
     ) -> Availability<LedgerTime> {
         let Some(entry) = self.entry(limit) else { return Availability::Ready };
-        let needed = own.saturating_add(entry.kept_from(niceness)).min(entry.count());
+        let with_reserve = own.saturating_add(entry.kept_from(niceness));
+        let needed = with_reserve.min(entry.count());
         let latest =
             if ahead > 0 { LedgerTime::END } else { entry.stops_until(now, own, niceness) };
-        match entry.check_with_remainder(now, ahead.saturating_add(needed)) {
+        match entry.check_with_remainder(now, ahead.saturating_add(needed), with_reserve - needed) {
             Availability::NotBefore(_) if latest <= now => Availability::Ready,
             Availability::NotBefore(at) => Availability::NotBefore(at.min(latest)),
             availability @ (Availability::Ready | Availability::Never) => availability,

@@ -28,14 +28,16 @@ impl LimitEntry {
     }
 
     /// Whether the count or the remainder has capacity for `amount` at `now`, or else when.
+    /// `excess` is what a call costs beyond the whole count. Only `up_to` must have capacity for it.
     #[inline]
     pub(super) fn check_with_remainder(
         &self,
         now: LedgerTime,
         amount: u64,
+        excess: u64,
     ) -> Availability<LedgerTime> {
         let remainder = self.remainder().filter(|_| amount <= self.count());
-        let Some(at) = remainder.and_then(|it| it.fits_at(now, amount)) else {
+        let Some(at) = remainder.and_then(|it| it.fits_at(now, amount, excess)) else {
             return self.state.check(now, amount);
         };
         match (at > now).then(|| self.state.check(now, amount)) {
@@ -62,9 +64,9 @@ impl Remainder<'_> {
     }
 
     /// When `amount` fits, unless a reading must come first.
-    fn fits_at(self, now: LedgerTime, amount: u64) -> Option<LedgerTime> {
+    fn fits_at(self, now: LedgerTime, amount: u64, excess: u64) -> Option<LedgerTime> {
         let (budget, needed) = (self.budget, amount.saturating_add(self.margin()));
-        let allowed_at = self.allowed_at(now, amount)?;
+        let allowed_at = self.allowed_at(now, amount.saturating_add(excess))?;
         match budget.refilled_at(now, needed).map(|at| at.max(allowed_at)) {
             Some(at) => (at < budget.ends_at && needed <= budget.size.get().into()).then_some(at),
             None => (budget.room(now).saturating_sub_unsigned(needed) >= 0).then_some(allowed_at),

@@ -144,7 +144,7 @@ impl LimitEntry {
         if self.reserved > 0 && amount > self.unreserved() && !self.limit.is_exceeded_by(cost) {
             return Availability::NotBefore(leased_until.max(now + RETRY_IF_IMPOSSIBLE));
         }
-        self.check_with_remainder(now, amount)
+        self.check_with_remainder(now, amount, 0)
     }
 
     /// Leaves all but `units` to the queue.

@@ -194,11 +194,12 @@ impl Account {
                         && ahead == 0
                         && count < stated
                         && self.used(limit, now) + own + reserve <= stated;
-                let needed = ahead + (own + reserve.min(count - 1)).min(count);
+                let with_reserve = own + reserve.min(count - 1);
+                let needed = ahead + with_reserve.min(count);
                 let most = u64::from(limit.highest_count());
                 let is_reported = count < most
                     && needed <= count
-                    && self.used(limit, now) + needed <= most
+                    && self.used(limit, now) + ahead + with_reserve <= most
                     && self
                         .known(limit)
                         .is_some_and(|it| it.admits(limit, needed.cast_signed(), ahead == 0, now));

@@ -170,7 +170,7 @@ impl Lanes {
             });
         }
         let (mut delivery, factor) = (self.plan.delivery, step.mirror.widening_factor(now));
-        for lane_account in &lane.accounts {
+        for (account_index, lane_account) in lane.accounts.iter().enumerate() {
             let account = self.accounts.get_mut(lane_account.account);
             let own = (&mut *step.mirror, &self.planned);
             let (mirror, planned) = account.map_or(own, |it| (&mut it.mirror, &it.planned));
@@ -183,6 +183,14 @@ impl Lanes {
             let uncharged = || (planned.loads.total() - planned.credit).cost;
             if raises_class && !uncharged().fits_in(mirror.available_for(now, niceness)) {
                 return Err(NotPlanned::NeedsNextProposal);
+            }
+            // The ledger lets a call exceed a reported count only if the call is alone in its
+            // account. A refusal there would let the later calls of the plan pass this head.
+            if planned.demand.is_some() && mirror.limiter().is_following() {
+                let together = planned.loads.total().cost + entry.cost_at(account_index);
+                if !(together - planned.credit.cost).fits_in(mirror.available_for(now, niceness)) {
+                    return Err(NotPlanned::NeedsNextProposal);
+                }
             }
             let bounds =
                 [delivery, mirror.widened_delivery_bound(step.slowest, factor)].into_iter();
