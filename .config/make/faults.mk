@@ -92,9 +92,13 @@ fuzz: toolchain ## Send odd input to the parsers of all ports, typed values, tic
 			"$(FUZZ_BUILD)/corpus/$$target" tests/fuzz/corpus/$$target || exit 1; \
 	done
 
+# Unoptimised, the cases take an hour, which is far longer than this build.
+BATCHING_FLAGS := $(foreach crate,turnstile-server serde_json hmac-sha256,--config profile.dev.package.$(crate).opt-level=1)
+
 .PHONY: batching
 batching: toolchain ## Merge and split bodies that are almost valid (CASES=10000000)
-	@PROPTEST_CASES="$(or $(CASES),10000000)" cargo test -q $(CARGO_FLAGS) --lib gateway::batch::fuzz
+	@PROPTEST_CASES="$(or $(CASES),10000000)" cargo test -q --locked --package turnstile-server \
+		$(BATCHING_FLAGS) --lib gateway::batch::fuzz
 
 .PHONY: mutants
 mutants: toolchain ## Plant bugs, one after the other, and see whether the simulator and chaos find each
