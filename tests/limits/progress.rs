@@ -89,6 +89,11 @@ fn a_call_that_must_be_charged_alone_changes_no_order() {
 }
 
 #[test]
+fn a_slot_from_before_a_reset_adds_nothing_to_a_later_reading() {
+    Comparison::play(&exact(&Script::of(52_051)), 0);
+}
+
+#[test]
 fn slow_commits_only_delay_grants() {
     check_all(|script| drop(Comparison::play(script, 1 + u32::from(script.steps.len() % 2 == 0))));
 }

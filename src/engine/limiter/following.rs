@@ -258,10 +258,13 @@ impl Limiter {
         self.entry(limit).map_or(0, |entry| entry.state.used(now))
     }
 
-    /// Whether a limit is a calendar quota whose period has begun after the charge at `stamp`.
-    pub(crate) fn has_new_period(&self, limit: &RateLimit, stamp: LedgerTime) -> bool {
-        let state = self.entry(limit).map(|entry| &entry.state);
-        matches!(state, Some(LimitState::Quota(quota)) if !quota.is_of_this_period(stamp))
+    /// Whether a limit has begun to count anew since the charge at `stamp`, as after an operator's
+    /// reset or in the next period of a calendar quota.
+    pub(crate) fn has_restarted_since(&self, limit: &RateLimit, stamp: LedgerTime) -> bool {
+        self.entry(limit).is_some_and(|LimitEntry { counts_since, state, .. }| {
+            stamp < *counts_since
+                || matches!(state, LimitState::Quota(quota) if !quota.is_of_this_period(stamp))
+        })
     }
 
     /// When so many charges have left a limit that at most `most` count, with `amount` more.

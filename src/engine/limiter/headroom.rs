@@ -8,13 +8,21 @@ use crate::time::LedgerTime;
 impl LimitEntry {
     /// The room that a request needs in this limit. One that takes nothing from it needs none,
     /// and none needs more than all of a following limit.
-    fn needed_by(&self, cost: Cost, niceness: Niceness) -> Cost {
+    pub(super) fn needed_by(&self, cost: Cost, niceness: Niceness) -> Cost {
         let (amount, kept) = (self.amount(cost), self.kept_from(niceness));
         if kept == 0 && !self.limit.is_following() || amount == 0 {
             return cost;
         }
         let most = if self.limit.is_following() { self.count() } else { u64::MAX };
         cost.with(self.limit.dimension(), amount.saturating_add(kept).min(most))
+    }
+
+    /// What [`LimitEntry::needed_by`] leaves out, because it exceeds the count of a following limit.
+    pub(super) fn excess_of(&self, cost: Cost, niceness: Niceness) -> u64 {
+        if !self.limit.is_following() {
+            return 0;
+        }
+        self.amount(cost).saturating_add(self.kept_from(niceness)).saturating_sub(self.count())
     }
 
     /// See [`Limiter::earliest_for`].
@@ -46,8 +54,9 @@ impl LimitEntry {
             others.div_ceil(self.unreserved() - kept)
         };
         let before = all_ahead.saturating_add(kept.saturating_mul(spans));
-        let reported =
-            self.remainder().and_then(|it| it.earliest(start, before.saturating_add(amount)));
+        let reported = self.remainder().and_then(|remainder| {
+            remainder.earliest(start, before.saturating_add(amount), self.excess_of(cost, niceness))
+        });
         let reported = reported.unwrap_or(LedgerTime::END);
         if !self.is_lowered() {
             return Some(self.state.earliest(start, before, amount)?.min(reported));
@@ -86,11 +95,8 @@ impl Limiter {
         niceness: Niceness,
     ) -> Option<RateLimit> {
         let leased_until = self.leased_until();
-        let available_at = |entry: &LimitEntry| match entry.check(
-            now,
-            entry.needed_by(cost, niceness),
-            leased_until,
-        ) {
+        let available_at = |entry: &LimitEntry| match entry.check(now, cost, niceness, leased_until)
+        {
             Availability::Ready => None,
             Availability::NotBefore(at) => Some((at, entry.limit)),
             Availability::Never => Some((LedgerTime::END, entry.limit)),
@@ -129,7 +135,7 @@ impl Limiter {
     ) -> Availability<LedgerTime> {
         let (mut available_at, leased_until) = (self.paused_until, self.leased_until());
         for entry in &self.entries {
-            match entry.check(now, entry.needed_by(cost, niceness), leased_until) {
+            match entry.check(now, cost, niceness, leased_until) {
                 Availability::Ready => {}
                 Availability::NotBefore(at) if entry.budget.is_some() => {
                     let latest = entry.stops_until(now, entry.amount(cost), niceness);
@@ -157,7 +163,7 @@ impl Limiter {
             return self.check_places(now, amount.try_into().unwrap_or(usize::MAX), niceness);
         }
         let cost = Cost::ZERO.with(limit.dimension(), amount);
-        entry.check(now, entry.needed_by(cost, niceness), self.leased_until())
+        entry.check(now, cost, niceness, self.leased_until())
     }
 
     /// A lower bound for the time from `start` on at which this request can be charged, whatever the

@@ -81,7 +81,7 @@ impl Remainder<'_> {
     }
 
     /// When calls of this total amount are served, if each reset renews the whole budget.
-    pub(super) fn earliest(self, now: LedgerTime, total: u64) -> Option<LedgerTime> {
+    pub(super) fn earliest(self, now: LedgerTime, total: u64, excess: u64) -> Option<LedgerTime> {
         let (budget, limit) = (self.budget, self.entry.limit);
         let left = u64::try_from(budget.room(now)).unwrap_or(0);
         let at = match (budget.refilled_at(now, total), total.checked_sub(left + 1)) {
@@ -94,7 +94,8 @@ impl Remainder<'_> {
                 self.probe_at(now, 0)? + limit.window().saturating_mul(periods)
             }
         };
-        Some(at.max(self.allowed_at(now, total.min(limit.highest_count().into()))?))
+        let in_one_window = total.saturating_add(excess).min(limit.highest_count().into());
+        Some(at.max(self.allowed_at(now, in_one_window)?))
     }
 
     /// What a bucket refills while a call is on its way. A full bucket gains nothing in that time.

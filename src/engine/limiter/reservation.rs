@@ -18,7 +18,7 @@ use std::time::Duration;
 use super::{Availability, LimitEntry, LimitState, Limiter, RETRY_IF_IMPOSSIBLE};
 use crate::cost::Cost;
 use crate::fault::Fault;
-use crate::rate::RateLimit;
+use crate::rate::{Niceness, RateLimit};
 use crate::time::{LedgerTime, nanos_of};
 
 /// One request, in the unit of [`Share`].
@@ -138,13 +138,15 @@ impl LimitEntry {
         &self,
         now: LedgerTime,
         cost: Cost,
+        niceness: Niceness,
         leased_until: LedgerTime,
     ) -> Availability<LedgerTime> {
-        let amount = self.amount(cost);
-        if self.reserved > 0 && amount > self.unreserved() && !self.limit.is_exceeded_by(cost) {
+        let needed = self.needed_by(cost, niceness);
+        let amount = self.amount(needed);
+        if self.reserved > 0 && amount > self.unreserved() && !self.limit.is_exceeded_by(needed) {
             return Availability::NotBefore(leased_until.max(now + RETRY_IF_IMPOSSIBLE));
         }
-        self.check_with_remainder(now, amount, 0)
+        self.check_with_remainder(now, amount, self.excess_of(cost, niceness))
     }
 
     /// Leaves all but `units` to the queue.

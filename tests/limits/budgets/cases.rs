@@ -152,6 +152,24 @@ fn a_cost_above_the_count_goes_alone_and_only_one_above_the_bound_is_refused() {
     assert_eq!(callers.owner.replica.ledger.limit_violations(), 0);
 }
 
+/// The first call was free, so the remainder would admit the second call.
+#[test]
+fn a_cost_above_the_count_is_told_when_up_to_has_capacity_for_it() {
+    let mut callers = Callers::new("10/1m:follow:leave=0%:up-to=50");
+    callers.like.terms.cost = Cost::of(30);
+    callers.ask(1);
+    callers.answer(0, until(left(10, 10), MINUTE));
+    callers.like.patience = Patience::Never;
+    assert_eq!(callers.ask(1), 1);
+    let [Refusal::NotNow { retry_after, blocked_by, .. }] = &callers.refusals[..] else {
+        panic!("{:?}", callers.refusals);
+    };
+    assert!(*retry_after > MINUTE - SECOND, "{retry_after:?}");
+    assert!(matches!(blocked_by, Blocker::Limit { .. }), "{blocked_by:?}");
+    callers.like.terms.cost = Cost::of(20);
+    assert_eq!(callers.ask(1), 2);
+}
+
 /// One token of GitHub has shown two counters in turn, and a reset that wobbles.
 #[test]
 fn alternating_counters_and_resets_stop_nothing_while_both_have_room() {

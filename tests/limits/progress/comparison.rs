@@ -146,16 +146,13 @@ impl<'a> Comparison<'a> {
     fn may_give_back(&self, number: usize) -> bool {
         let stamp = self.engine.grants[&number].charge.stamp;
         let is_over = super::script::period_of(stamp).end <= self.ledger_now();
-        let is_old = stamp + ticks(SHORTEST_WINDOW - 1) <= self.ledger_now();
-        let is_reported =
-            self.history.iter().any(|(it, _)| matches!(it, Event::Report(of, ..) if *of == number));
+        let is_old = |limit: &RateLimit| stamp + (limit.window() - TICK) <= self.ledger_now();
+        let is_report = |it: &Event| matches!(it, Event::Report(of, ..) if *of == number);
+        let is_reported = self.events_since_grant(number).any(is_report);
         let mut following = self.script.limits.iter().flatten().filter(|it| it.is_following());
         let is_unsure = following
-            .any(|it| if it.calendar().is_some() { is_over || is_reported } else { is_old });
-        // The owner's record of calls takes back even a slot from before a reset.
-        let is_reset = |it: &Event| matches!(it, Event::Adjust(_, Adjustment::Reset(())));
-        let was_reset = self.script.is_following() && self.events_since_grant(number).any(is_reset);
-        !is_unsure && !was_reset && !self.mixed.contains(&number)
+            .any(|it| if it.calendar().is_some() { is_over || is_reported } else { is_old(it) });
+        !is_unsure && !self.mixed.contains(&number)
     }
 
     /// Whether an operator has deleted limits since a grant. Until the next request, no limit would

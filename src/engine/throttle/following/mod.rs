@@ -139,8 +139,9 @@ impl BudgetTrackers {
         more: Cost,
     ) {
         for BudgetTracker { limit, calls, .. } in &mut self.0 {
-            // The refund would make as much of the new period look like the use of other programs.
-            let unused = if limiter.has_new_period(limit, stamp) { Cost::ZERO } else { unused };
+            // The refund would make as many of our later calls look like the use of other programs.
+            let unused =
+                if limiter.has_restarted_since(limit, stamp) { Cost::ZERO } else { unused };
             calls.correct(limit.amount_of(unused), limit.amount_of(more));
         }
     }
