@@ -94,6 +94,22 @@ fn a_slot_from_before_a_reset_adds_nothing_to_a_later_reading() {
 }
 
 #[test]
+fn a_reading_also_sets_the_pace_of_a_limit_that_an_operator_has_replaced() {
+    Comparison::play(&exact(&Script::of(91_248)), 0);
+}
+
+/// Together, the requests at a gate need more than the whole bucket.
+#[test]
+fn a_gate_wakes_when_the_reading_of_a_bucket_expires() {
+    Comparison::play(&exact(&Script::of(91_258)), 0);
+}
+
+#[test]
+fn a_pace_is_checked_again_at_the_reset_of_a_shared_budget() {
+    Comparison::play(&exact(&Script::of(80_809)), 0);
+}
+
+#[test]
 fn slow_commits_only_delay_grants() {
     check_all(|script| drop(Comparison::play(script, 1 + u32::from(script.steps.len() % 2 == 0))));
 }

@@ -124,8 +124,9 @@ impl Pace {
         former: Option<&Budget>,
     ) {
         for Paced { limit, next, recent } in &mut self.0 {
-            let before = former.map_or(limit.request_count(), |it| it.count_of(limit)).get();
-            let count = limiter.count_of(limit).get();
+            // The limiter shows no budget for a limit that an operator has replaced.
+            let [before, count] = [former, limiter.budget(followed)]
+                .map(|budget| budget.map_or(limit.request_count(), |it| it.count_of(limit)).get());
             if limit.follows_with(followed) && before < count {
                 let shortened = |time| part_of(time, before.into(), count.into());
                 *next = now + shortened(next.saturating_since(now));

@@ -136,11 +136,15 @@ impl Account {
     ) {
         for limit in self.limits.clone() {
             let Some(source) = source_of(&limit) else { continue };
-            let former = self.count(limit);
+            // The pace of a limit that an operator has replaced may apply again.
+            let paced = self.paces.keys().filter(|it| source_of(it) == Some(source));
+            let previous: Vec<_> = paced.map(|it| (*it, self.count(*it))).collect();
             let reading = readings.iter().find(|it| it.source == Some(source));
             let budget = self.budgets.get_mut(&source).unwrap();
             budget.report(limit, request, reading.map(|it| (it, max_pause)), now);
-            self.quicken_pace(limit, former, now);
+            for (limit, count) in previous {
+                self.quicken_pace(limit, count, now);
+            }
         }
     }
 

@@ -99,7 +99,9 @@ impl BudgetView<'_> {
                 // Even a full budget is too small for the call and the calls before it.
                 let is_excess = needed > budget.size.get().into();
                 let at = self.capacity_at(budget, now, needed, claim.niceness);
-                let at = if is_excess && at > now { LedgerTime::END } else { at };
+                // No refill ends that wait, but the reading of a bucket expires.
+                let expires_at = budget.fills_in().map_or(LedgerTime::END, |_| budget.ends_at);
+                let at = if is_excess && at > now { expires_at } else { at };
                 if claim.planned > 0 { at } else { at.min(self.probe_at(budget, claim)) }
             })
         };

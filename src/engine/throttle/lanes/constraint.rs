@@ -7,7 +7,7 @@ use super::super::following::Claim;
 use super::super::load::{Load, Loads};
 use super::super::mirror::Mirror;
 use crate::cost::Cost;
-use crate::limiter::{Availability, Limiter};
+use crate::limiter::{Availability, Budget, Limiter};
 use crate::rate::{Limits, Niceness, RateLimit};
 use crate::time::LedgerTime;
 
@@ -128,7 +128,11 @@ impl Constraint {
                 if it.headroom().binds(niceness) && limiter.limits().any(|of| of == *it) =>
             {
                 let urgent = it.amount_of(planned_cost.loads.total().cost) - planned;
-                mirror.pace().turn_in((limiter, it), now, (planned + reserved, urgent))
+                let turn = mirror.pace().turn_in((limiter, it), now, (planned + reserved, urgent));
+                // A shared budget slows the pace only until its reset, which no event announces.
+                let shared = limiter.budget(it).filter(|budget| budget.is_shared());
+                let reset = shared.and_then(Budget::resets_at).filter(|at| *at > now);
+                reset.map_or(turn, |reset| turn.min(reset))
             }
             Self::Pace(_) | Self::Budget(_) => now,
         };
