@@ -92,7 +92,7 @@ fuzz: toolchain ## Send odd input to the parsers of all ports, typed values, tic
 			"$(FUZZ_BUILD)/corpus/$$target" tests/fuzz/corpus/$$target || exit 1; \
 	done
 
-# The cases take twice as long without optimisation.
+# The cases spend their time in these crates.
 BATCHING_FLAGS := $(foreach crate,turnstile-server serde_json hmac-sha256,--config profile.dev.package.$(crate).opt-level=1)
 
 .PHONY: batching
