@@ -39,6 +39,16 @@ impl ChargedSlots {
             || now.local <= self.proposed_at + delivery / 2
     }
 
+    /// How long the commit took if the slots have expired during it, and otherwise zero. At most
+    /// twice the delivery bound, because an outage's length says nothing about the next commit.
+    #[inline]
+    pub(super) fn late_commit(&self, now: Now) -> Duration {
+        if self.are_fresh(now) {
+            return Duration::ZERO;
+        }
+        now.local.saturating_since(self.proposed_at).min(2 * self.charge.delivery)
+    }
+
     /// Whether they were charged for the class of a waiter, and under all of its limits. They may
     /// exceed any other.
     #[inline]

@@ -181,6 +181,7 @@ impl<T> Throttle<T> {
         if !self.queue().is_empty() {
             self.line.count_calls_if_needed(&mut self.supply);
         }
+        let slowest = self.supply.expected_delivery(slowest);
         if self.line.lanes().is_some() {
             return self.poll_lanes(now, slowest, sequence, effects, &is_present);
         }
@@ -218,7 +219,7 @@ impl<T> Throttle<T> {
     ) {
         if self.line.lanes().is_some() {
             self.verdict_in_lanes(now, verdict, sequence, effects, &is_present);
-        } else if let Some(slots) = self.supply.verdict(verdict)
+        } else if let Some(slots) = self.supply.verdict(now, verdict)
             && !Fault::GrantBeforeCommit.is_planted()
         {
             self.assignment(now, sequence, effects).assign_new(slots, &is_present);
@@ -263,6 +264,7 @@ impl<T> Throttle<T> {
         sequence: &mut Sequence,
         is_present: impl Fn(&T, Duration) -> bool,
     ) {
+        let slowest = self.supply.expected_delivery(slowest);
         let delivery = self.supply.mirror().delivery_bound(now.ledger, slowest);
         self.line.recall(delivery, sequence, is_present);
     }

@@ -155,7 +155,7 @@ impl<T> Throttle<T> {
         effects: &mut Vec<Effect<T>>,
         is_present: &impl Fn(&T, Duration) -> bool,
     ) {
-        let slots = self.supply.verdict(verdict);
+        let slots = self.supply.verdict(now, verdict);
         let charge = slots.as_ref().map(|slots| slots.charge);
         if let Some(lanes) = self.line.lanes_mut() {
             lanes.verdict(verdict, charge.map(|charge| charge.delivery).unwrap_or_default());

@@ -37,13 +37,15 @@ pub(super) struct Supply {
     starts: Starts,
     /// Whether the limits were lightly used after the last charge.
     is_lightly_used: bool,
+    /// [`ChargedSlots::late_commit`] of the last charge.
+    late_commit: Duration,
 }
 
 impl Supply {
     pub(super) fn new(limiter: Limiter) -> Self {
-        let (spares, returns, starts) = Default::default();
+        let (in_flight, spares, returns, starts, late_commit) = Default::default();
         let mirror = Mirror::new(limiter);
-        Self { mirror, in_flight: None, spares, returns, starts, is_lightly_used: true }
+        Self { mirror, in_flight, spares, returns, starts, is_lightly_used: true, late_commit }
     }
 
     #[inline]
@@ -86,6 +88,13 @@ impl Supply {
     #[inline]
     pub(super) fn is_demanding(&self) -> bool {
         self.in_flight.as_ref().is_some_and(InFlight::has_demand)
+    }
+
+    /// The delivery time that the next demand allows for. `slowest` notices slow commits only
+    /// after four of them, so a demand whose slots have expired would otherwise fail as often.
+    #[inline]
+    pub(super) fn expected_delivery(&self, slowest: Duration) -> Duration {
+        slowest.max(self.late_commit)
     }
 
     /// Whether no slot is demanded, kept, or on its way back.
@@ -144,7 +153,12 @@ impl Supply {
     /// Applies the ledger's answer to the proposal in flight, and returns the slots that it has
     /// charged. Pass what is left of them to [`Supply::keep_or_return`].
     #[inline]
-    pub(super) fn verdict(&mut self, verdict: &Verdict) -> Option<ChargedSlots> {
+    pub(super) fn verdict(&mut self, now: Now, verdict: &Verdict) -> Option<ChargedSlots> {
+        self.apply(verdict).inspect(|slots| self.late_commit = slots.late_commit(now))
+    }
+
+    #[inline]
+    fn apply(&mut self, verdict: &Verdict) -> Option<ChargedSlots> {
         let in_flight = self.in_flight.take()?;
         match *verdict {
             Verdict::Charged { stamp, cost } => {
@@ -327,7 +341,7 @@ mod tests {
     }
 
     fn charge(supply: &mut Supply) {
-        let slots = supply.verdict(&CHARGED).unwrap();
+        let slots = supply.verdict(NOW, &CHARGED).unwrap();
         supply.keep_or_return(NOW, slots);
     }
 
@@ -339,7 +353,7 @@ mod tests {
     fn a_verdict_brings_its_slots_once() {
         let mut supply = demanding();
         charge(&mut supply);
-        assert!(supply.verdict(&CHARGED).is_none());
+        assert!(supply.verdict(NOW, &CHARGED).is_none());
         assert_eq!((supply.spares().charges(), returned(&mut supply)), (1, 0));
     }
 

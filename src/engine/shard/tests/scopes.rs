@@ -53,6 +53,10 @@ impl Owner {
 
     /// Charges all calls of the proposal in flight.
     fn commit(&mut self) {
+        self.commit_between(Timestamp::ZERO, Timestamp::ZERO);
+    }
+
+    fn commit_between(&mut self, proposed_at: Timestamp, now: Timestamp) {
         let ScopedSlots { scopes, calls, .. } = self.in_flight.take().unwrap();
         let charged = |calls: usize| Charged { cost: Cost::of(calls as u64), ..Charged::default() };
         let calls_of = |scope| calls.iter().filter(|call| call.scopes[0].0 == scope).count();
@@ -62,8 +66,8 @@ impl Owner {
             connection: charged(calls.len()),
             scopes: (0..scopes.len()).map(calls_of).map(charged).collect(),
         }));
-        let (key, proposed_at) = (self.key.clone(), Timestamp::ZERO);
-        self.shard.on_verdicts(proposed_at, vec![ProposalResult { key, verdict, proposed_at }]);
+        let key = self.key.clone();
+        self.shard.on_verdicts(now, vec![ProposalResult { key, verdict, proposed_at }]);
         self.take_effects();
     }
 
@@ -172,4 +176,15 @@ fn scopes_leave_memory_one_by_one_and_their_connection_last() {
         owner.shard.wake(due);
     }
     assert_eq!(owner.shard.keys(), 0);
+}
+
+#[test]
+fn a_new_owner_with_slow_commits_grants_after_the_second() {
+    let after_commits = |count| Timestamp::ZERO + Duration::from_millis(500) * count;
+    let mut owner = Owner::new();
+    owner.acquire(request(1, "a"));
+    owner.commit_between(after_commits(0), after_commits(1));
+    assert!(owner.granted.is_empty());
+    owner.commit_between(after_commits(1), after_commits(2));
+    assert_eq!(owner.granted, [1]);
 }
