@@ -40,17 +40,20 @@ impl Server {
         Self { runtime, routes, _node: node }
     }
 
-    /// Sends a request and reads its answer. The status 500 is a bug, and so is a panic.
+    /// As [`Server::status_of`], but returns `None` if the response takes longer than `PATIENCE`.
     pub fn send(&self, request: Request<Body>) -> Option<StatusCode> {
-        let answering = async {
-            let name = format!("{} {}", request.method(), request.uri());
-            let Ok(response) = self.routes.clone().oneshot(request).await;
-            let status = response.status();
-            assert_ne!(status, StatusCode::INTERNAL_SERVER_ERROR, "{name}");
-            drop(axum::body::to_bytes(response.into_body(), usize::MAX).await);
-            status
-        };
+        let answering = self.status_of(request);
         self.runtime.block_on(async { tokio::time::timeout(PATIENCE, answering).await.ok() })
+    }
+
+    /// Sends a request and reads its response. The status 500 is a bug, and so is a panic.
+    pub async fn status_of(&self, request: Request<Body>) -> StatusCode {
+        let name = format!("{} {}", request.method(), request.uri());
+        let Ok(response) = self.routes.clone().oneshot(request).await;
+        let status = response.status();
+        assert_ne!(status, StatusCode::INTERNAL_SERVER_ERROR, "{name}");
+        drop(axum::body::to_bytes(response.into_body(), usize::MAX).await);
+        status
     }
 }
 

@@ -45,10 +45,8 @@ static SERVER: LazyLock<Server> = LazyLock::new(|| {
         )),
     ] {
         let text = format!("{path}\ncontent-type: application/json\n{TOKEN}: setup\n\n{body}");
-        let request = || parse(text.as_bytes()).expect("the request is valid");
-        // It may take longer than usual while the node starts.
-        while server.send(request()).is_none_or(|status| status.is_server_error()) {}
-        let status = server.send(request()).expect("the node answers");
+        let request = parse(text.as_bytes()).expect("the request is valid");
+        let status = server.runtime.block_on(server.status_of(request));
         assert!(status.is_success() || status == StatusCode::CONFLICT, "{path}: {status}");
     }
     server
