@@ -53,7 +53,7 @@ def test_a_killed_worker_takes_no_deferred_task_with_it(
     sent = [fleet.send("quick", connection) for _ in blockers]
     for task in sent:
         fleet.await_deferral(task)
-    wait_until(lambda: not queued(fleet), what="an empty queue")
+    wait_until(lambda: len(fleet.kept()) > 1, what="tasks that Redis stores")
     os.killpg(worker.process.pid, signal.SIGKILL)
     for blocker in blockers:
         blocker.give_back()
@@ -126,6 +126,20 @@ def test_due_tasks_pass_new_ones_in_their_order_but_do_not_starve_them(
         move_all(tasks)
     assert queued(fleet) == [*due[:200], new, *due[200:]]
     assert fleet.store.exists("unacked", "unacked_index", "turnstile.deferred") == 0
+
+
+def test_new_tasks_run_although_a_few_due_tasks_keep_the_workers_busy(
+    fleet: Fleet, tasks: KeptTasks
+) -> None:
+    new = [fleet.send("echo") for _ in range(3)]
+    due, taken = [fleet.send_later(0.001)[0]], []
+    for _ in range(23):
+        due += [fleet.send_later(0.001)[0] for _ in range(10)]
+        move_all(tasks)
+        taken += [json.loads(fleet.store.rpop("celery"))["headers"]["id"] for _ in range(10)]
+    assert [task for task in taken if task in new] == new
+    assert [taken.index(task) for task in new] == [200, 210, 220]
+    assert [task for task in taken + queued(fleet) if task not in new] == due
 
 
 def test_a_worker_without_turnstile_restores_an_overdue_task_and_it_is_not_doubled(

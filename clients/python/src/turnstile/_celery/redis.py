@@ -82,8 +82,23 @@ keep(string.format('{"turnstile_due":%.0f,', due) .. string.sub(ARGV[4], 2), lis
 
 # Due tasks go ahead of new ones, which would make them miss their turn, but behind those that were
 # due before. If too many are there, the workers are too slow, and new tasks must not starve.
+# A few tasks that return again and again can keep the workers busy too. So due tasks are numbered
+# for as long as some are queued, and after the first AHEAD every tenth number goes to a new task.
 _MOVE_DUE = """
-local AHEAD = 200
+local AHEAD, NEW_TASK_EVERY = 200, 10
+local NUMBERED = '^{"turnstile_due": ?%d+, ?"turnstile_number": ?(%d+),'
+
+local function last_number(head)
+  return tonumber(string.match(head[#head] or '', NUMBERED)) or 0
+end
+
+local function append(head, message)
+  local due = tonumber(due_of(message)) or now
+  local fields = '{"turnstile_due":%.0f,"turnstile_number":%.0f,'
+  local plain = message:gsub(NUMBERED, '{'):gsub('^{"turnstile_due": ?%d+,', '{')
+  table.insert(head, (plain:gsub('^{', fields:format(due, last_number(head) + 1))))
+end
+
 local arrivals = {}
 local limit = string.format('%.0f', now)
 for _, id in ipairs(redis.call('ZRANGEBYSCORE', times, '-inf', limit, 'LIMIT', 0, BATCH)) do
@@ -101,7 +116,14 @@ for list, messages in pairs(arrivals) do
     table.insert(head, redis.call('RPOP', list))
   end
   for _, message in ipairs(messages) do
-    if is_full then redis.call('LPUSH', list, message) else table.insert(head, message) end
+    if is_full then
+      redis.call('LPUSH', list, message)
+    else
+      local count = last_number(head)
+      local new_task = count >= AHEAD and count % NEW_TASK_EVERY == 0 and redis.call('RPOP', list)
+      if new_task then append(head, new_task) end
+      append(head, message)
+    end
   end
   for position = #head, 1, -1 do redis.call('RPUSH', list, head[position]) end
 end
