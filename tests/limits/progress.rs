@@ -17,6 +17,7 @@ mod specification;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
+use turnstile_engine::ledger::Adjustment;
 use turnstile_engine::rate::RateLimit;
 
 use self::comparison::Comparison;
@@ -54,7 +55,7 @@ fn check_seeds<T: Send>(short: u64, check: impl Fn(&Script) -> T + Sync) -> Vec<
         println!(
             "{} of {count} seeds fail: {:?}\n{script}",
             failed.len(),
-            &failed[..failed.len().min(20)]
+            &failed[..failed.len().min(100)]
         );
         check(&script);
     }
@@ -134,6 +135,21 @@ fn neutral_changes_change_no_grant_no_order_and_no_estimate() {
     });
 }
 
+#[test]
+fn the_first_request_with_a_scope_or_a_tenant_counts_those_that_wait_already() {
+    for seed in [27_498, 31_444, 47_063] {
+        check_neutral(&exact(&Script::of(seed)), &[Neutral::OneFairnessKey]);
+    }
+    check_neutral(&Script::of(41_482).without_scopes(), &[Neutral::LimitsInAScope]);
+}
+
+#[test]
+fn equal_waits_for_concurrency_slots_give_one_estimate_in_any_order_of_the_scopes() {
+    for seed in [21_201, 22_947] {
+        check_neutral(&exact(&Script::of(seed)), &[Neutral::ScopesInReverse]);
+    }
+}
+
 /// In a scope, the heads of other scopes would pass those that wait for a probe.
 #[test]
 fn a_platform_that_reports_the_stated_limit_changes_no_grant_no_order_and_no_estimate() {
@@ -165,7 +181,18 @@ fn check_neutral(script: &Script, changes: &[Neutral]) {
     let is_close = |(one, other): (&Answer, &Answer)| one.2.abs_diff(other.2) <= TOLERANCE;
     for &change in changes {
         let mut engine = Engine::new(&script.limits, Some(change));
+        let mut lost_holds = Vec::new();
         for (event, expected) in &history {
+            // A reset drops the added concurrency slots, and a lost hold is renewed in no scope.
+            match event {
+                Event::Adjust(CONNECTION, Adjustment::Reset(()))
+                    if change == Neutral::MillionPlaces && script.has_places() =>
+                {
+                    lost_holds = engine.grants.keys().copied().collect();
+                }
+                Event::Renew(number) if lost_holds.contains(number) => break,
+                _ => {}
+            }
             let answers = engine.perform(event);
             let decides_alike = answers.iter().map(decision).eq(expected.iter().map(decision));
             let estimates_alike = answers.iter().zip(expected).all(is_close);

@@ -66,7 +66,7 @@ impl<T> Admission<'_, T> {
         if let Some(scoping) =
             acquire.terms.scoping.as_ref().filter(|_| acquire.patience != Patience::Never)
         {
-            self.line.use_lanes(self.supply).declare(now, scoping);
+            self.line.use_lanes(now, self.supply).declare(now, scoping);
         }
         let waited = acquire.waited;
         if !waited.is_zero() && old_position.is_none() {
@@ -134,7 +134,7 @@ impl<T> Admission<'_, T> {
             return self.refuse(acquire.reply, refusal);
         }
         if acquire.terms.scoping.is_some() {
-            self.line.use_lanes(self.supply);
+            self.line.use_lanes(self.now, self.supply);
         }
         // A try needs time for another round trip, or its caller would take this owner for dead.
         if acquire.patience == Patience::Never
@@ -196,7 +196,7 @@ impl<T> Admission<'_, T> {
     fn admit(&mut self, acquire: &Acquire<T>, config: ThrottleConfig) -> Result<(), Refusal> {
         let now = self.now;
         if acquire.terms.scoping.is_some() {
-            self.line.use_lanes(self.supply).admit(now, acquire, config)?;
+            self.line.use_lanes(now, self.supply).admit(now, acquire, config)?;
         }
         // The bound counts for each tenant, so that one of them can't lock out the others.
         let of_tenant = |lanes: &Lanes| lanes.waiters_of_tenant(acquire.terms.scoping.as_ref());

@@ -255,7 +255,8 @@ impl<'a, T> Forecast<'a, T> {
                     ahead: if rank > longest.0 { count } else { all.ahead },
                     slowest: if by_name > longest { stage.account } else { all.slowest },
                     at: all.at.zip(at).map(|(one, other)| one.max(other)),
-                    place: all.place.into_iter().chain(place).max_by_key(|(at, _)| *at),
+                    // The longer span wins a tie, so that the order of the scopes does not matter.
+                    place: all.place.into_iter().chain(place).max_by_key(|(at, it)| (*at, it.0)),
                 },
             });
             longest = longest.max(by_name);

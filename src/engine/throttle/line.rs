@@ -58,19 +58,22 @@ impl<T> Line<T> {
     }
 
     /// Orders the waiters by lanes from now on. That order has no use for spares.
-    pub(super) fn use_lanes(&mut self, supply: &mut Supply) -> &mut Lanes {
+    pub(super) fn use_lanes(&mut self, now: Now, supply: &mut Supply) -> &mut Lanes {
         self.lanes.get_or_insert_with(|| {
             supply.return_spares();
             self.queue.record_changes();
-            Box::default()
+            // The request that needs the lanes may be judged by an estimate before the next poll.
+            let mut lanes = Box::<Lanes>::default();
+            lanes.sync_queue(now, &mut self.queue);
+            lanes
         })
     }
 
     /// Uses lanes for places and probes, because they alone count calls beside their cost.
     #[inline]
-    pub(super) fn count_calls_if_needed(&mut self, supply: &mut Supply) {
+    pub(super) fn count_calls_if_needed(&mut self, now: Now, supply: &mut Supply) {
         if supply.limiter().counts_calls() {
-            self.use_lanes(supply);
+            self.use_lanes(now, supply);
         }
     }
 
@@ -177,7 +180,7 @@ impl<T> Line<T> {
             let tolerance = waiter.since.map_or(Duration::ZERO, |_| TOLERANCE_FOR_HOLDERS);
             let latest = *at + tolerance;
             if !self.forecast(now, supply).is_expected_by(&waiter, latest) {
-                self.use_lanes(supply).add_non_waiting(waiter.request);
+                self.use_lanes(now, supply).add_non_waiting(waiter.request);
             }
         }
         self.queue.insert(waiter);
@@ -192,7 +195,7 @@ impl<T> Line<T> {
         sequence: &Sequence,
     ) -> Option<Effect<T>> {
         let request = waiter.request;
-        self.use_lanes(supply);
+        self.use_lanes(now, supply);
         self.queue.insert(waiter);
         let deferral = self.defer(now, request, supply, sequence);
         self.sync_queue(now);
@@ -213,7 +216,7 @@ impl<T> Line<T> {
         let mut waiter = self.queue.remove(request)?;
         // It returns with a first call, because its job runs again.
         waiter.terms.job_call = JobCall::First;
-        let ticket = Box::new(self.use_lanes(supply).defer(now, &waiter, due, sequence));
+        let ticket = Box::new(self.use_lanes(now, supply).defer(now, &waiter, due, sequence));
         Some(Effect::Refuse {
             reply: waiter.reply,
             refusal: Refusal::Deferred { retry_after, blocked_by, ticket, scope },

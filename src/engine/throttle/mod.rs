@@ -179,7 +179,7 @@ impl<T> Throttle<T> {
         }
         self.recent_grants.prune(now.ledger);
         if !self.queue().is_empty() {
-            self.line.count_calls_if_needed(&mut self.supply);
+            self.line.count_calls_if_needed(now, &mut self.supply);
         }
         let slowest = self.supply.expected_delivery(slowest);
         if self.line.lanes().is_some() {

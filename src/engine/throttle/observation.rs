@@ -36,7 +36,7 @@ impl<T> Throttle<T> {
         }
         if self.supply.mirror().has_news() {
             // Only their proposals have room for budgets.
-            self.line.use_lanes(&mut self.supply);
+            self.line.use_lanes(now, &mut self.supply);
         }
         best
     }

@@ -67,7 +67,7 @@ impl<T> Throttle<T> {
         let mut mirror = Mirror::new(limiter);
         mirror.adopt_policy(policy);
         mirror.set_calendar(self.supply.mirror().calendar());
-        self.line.use_lanes(&mut self.supply).load(now, name, mirror, copied_at);
+        self.line.use_lanes(now, &mut self.supply).load(now, name, mirror, copied_at);
     }
 
     /// As [`Throttle::adjusted`], for a scope.

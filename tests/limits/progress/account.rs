@@ -122,6 +122,12 @@ impl Account {
         })
     }
 
+    /// Whether no charge, no reading and no awaited report keeps its calls in an owner's memory.
+    pub(super) fn may_forget_calls(&self, now: LedgerTime) -> bool {
+        self.budgets.values().any(|it| it.known.is_none() && it.is_answered())
+            && self.limits.iter().all(|limit| self.used(*limit, now) == 0)
+    }
+
     /// The count that is in force.
     pub(super) fn count(&self, limit: RateLimit) -> u64 {
         let reported = |it: Known| it.size.cast_unsigned().min(limit.highest_count().into());

@@ -230,6 +230,12 @@ impl Budget {
         amounts.sum()
     }
 
+    /// Whether the last call has had its report.
+    pub(super) fn is_answered(&self) -> bool {
+        let last = self.journal.iter().rposition(|it| matches!(it, Entry::Grant { .. }));
+        self.journal.iter().any(|it| matches!(it, Entry::Report(of) if self.index_of(*of) == last))
+    }
+
     fn index_of(&self, of: usize) -> Option<usize> {
         self.journal
             .iter()

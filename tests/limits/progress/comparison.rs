@@ -133,8 +133,10 @@ impl<'a> Comparison<'a> {
                 let age = now.saturating_since(self.engine.grants[&number].charge.stamp);
                 let readings =
                     told.map_or(Some(Vec::new()), |it| self.readings(number, it, age))?;
-                // An owner may forget an older call.
-                (age < ticks(SHORTEST_WINDOW - 1) && !self.has_outlived_limits(number))
+                // An owner may forget an older call, and the calls of an idle account.
+                let mut accounts = request(number, &self.asks[number]).costs.into_keys();
+                let is_idle = accounts.any(|it| self.rules.accounts[it].may_forget_calls(now));
+                (age < ticks(SHORTEST_WINDOW - 1) && !is_idle && !self.has_outlived_limits(number))
                     .then_some(Event::Report(number, readings, max_pause))
             }),
         };

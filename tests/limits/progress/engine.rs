@@ -167,13 +167,11 @@ impl Engine {
         let mut answers = Vec::new();
         self.owner.perform_effects();
         for _ in 0..1_000 {
-            let mut has_started = false;
             let mut granted = None;
             for (number, answer) in std::mem::take(&mut self.owner.answers) {
                 answers.push(match answer {
                     Ok(grant) => {
                         self.owner.start(&grant);
-                        has_started |= !grant.charge.delivery.is_zero();
                         self.grants.insert(number, grant);
                         granted = Some(number);
                         (number, Kind::Granted, Duration::ZERO)
@@ -193,7 +191,9 @@ impl Engine {
                 self.report_the_truth(last);
             }
             // A start is rounded up, and a bucket is only as full as it should be after that.
-            self.owner.now = self.owner.now + Duration::from_nanos(1_100) * u32::from(has_started);
+            // Other grants take as long, so that places change no tie between two accounts.
+            self.owner.now =
+                self.owner.now + Duration::from_nanos(1_100) * u32::from(granted.is_some());
             // Stamps of one moment differ by nanoseconds.
             let is_due = self
                 .owner
