@@ -176,7 +176,7 @@ fn check_following_itself(script: &Script) {
 }
 
 fn check_neutral(script: &Script, changes: &[Neutral]) {
-    let history = Comparison::play(script, 0).history;
+    let Comparison { history, engine: unchanged, .. } = Comparison::play(script, 0);
     let decision = |&(number, kind, _): &Answer| (number, kind);
     let is_close = |(one, other): (&Answer, &Answer)| one.2.abs_diff(other.2) <= TOLERANCE;
     for &change in changes {
@@ -193,14 +193,18 @@ fn check_neutral(script: &Script, changes: &[Neutral]) {
                 Event::Renew(number) if lost_holds.contains(number) => break,
                 _ => {}
             }
+            let deferrals = engine.blockers.len();
             let answers = engine.perform(event);
             let decides_alike = answers.iter().map(decision).eq(expected.iter().map(decision));
             let estimates_alike = answers.iter().zip(expected).all(is_close);
             // A start with a place is rounded, which can swap two waits that end in the same tick.
             // The first one's estimate counts the other, and later steps depend on that.
-            let is_tie = change == Neutral::MillionPlaces
-                && matches!(event, Event::Time(_))
+            let waits_tie = matches!(event, Event::Time(_))
                 && answers.iter().filter(|(_, kind, _)| *kind != Kind::Granted).count() > 1;
+            // It can also swap two accounts that defer a request for equally long. Later estimates
+            // count the ticket in only one of these accounts.
+            let accounts_tie = !unchanged.blockers.starts_with(&engine.blockers[..deferrals]);
+            let is_tie = change == Neutral::MillionPlaces && (waits_tie || accounts_tie);
             if decides_alike && !estimates_alike && is_tie {
                 break;
             }

@@ -42,7 +42,7 @@ const PRECISION: Duration = Duration::from_micros(40);
 
 pub(super) struct Comparison<'a> {
     script: &'a Script,
-    engine: Engine,
+    pub(super) engine: Engine,
     rules: Scheduler,
     /// The time of the specification.
     now: Timestamp,

@@ -77,6 +77,8 @@ pub(super) struct Engine {
     acquires: BTreeMap<usize, Acquire<Caller>>,
     pub(super) grants: BTreeMap<usize, Grant>,
     pub(super) tickets: BTreeMap<usize, Ticket>,
+    /// The scope that each deferral has named.
+    pub(super) blockers: Vec<Option<ScopeName>>,
     period: Option<Range<LedgerTime>>,
     events: u64,
 }
@@ -97,7 +99,7 @@ impl Wait {
 
 impl Engine {
     pub(super) fn new(stated: &[Vec<RateLimit>], neutral: Option<Neutral>) -> Self {
-        let (acquires, grants, tickets, period) = Default::default();
+        let (acquires, grants, tickets, blockers, period) = Default::default();
         let mut stated = stated.to_vec();
         if neutral == Some(Neutral::FollowingItself) {
             for (position, limit) in stated[CONNECTION].iter_mut().enumerate() {
@@ -105,7 +107,17 @@ impl Engine {
                 *limit = limit.following(follow).unwrap_or(*limit);
             }
         }
-        Self { owner: Owner::new(), stated, neutral, acquires, grants, tickets, period, events: 0 }
+        Self {
+            owner: Owner::new(),
+            stated,
+            neutral,
+            acquires,
+            grants,
+            tickets,
+            blockers,
+            period,
+            events: 0,
+        }
     }
 
     /// Performs an event, and returns the answers that follow at that time.
@@ -176,7 +188,8 @@ impl Engine {
                         granted = Some(number);
                         (number, Kind::Granted, Duration::ZERO)
                     }
-                    Err(Refusal::Deferred { retry_after, ticket, .. }) => {
+                    Err(Refusal::Deferred { retry_after, ticket, scope, .. }) => {
+                        self.blockers.push(scope);
                         self.tickets.insert(number, *ticket);
                         (number, Kind::Deferred, retry_after)
                     }
