@@ -36,9 +36,18 @@ async fn each_kind_of_patience_ends_correctly_without_consensus() {
     parts.end().await;
 }
 
+/// Leaves the owner's answer unread for `delay`. Returns the caller's grant and the delay's end.
+async fn read_late(parts: &Parts, request: &AcquireRequest, delay: Duration) -> (Grant, Timestamp) {
+    let mut call = std::pin::pin!(parts.router.acquire(request));
+    assert!(call.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
+    parts.until_waiting(0).await;
+    let read_at = parts.clock.now() + delay;
+    parts.clock.sleep_until(read_at).await;
+    (*call.await.unwrap().slot.grant(), read_at)
+}
+
 #[tokio::test]
 async fn an_expired_grant_is_replaced_and_costs_one_slot_in_total() {
-    let parts = start_answering().await;
     let bound = Duration::from_millis(20);
     let limit = RateLimit::new(2, HOUR)
         .unwrap()
@@ -47,20 +56,19 @@ async fn an_expired_grant_is_replaced_and_costs_one_slot_in_total() {
         .with_guard(Duration::ZERO)
         .unwrap();
     let limits = Limits::new([limit]).unwrap();
-    let stalled = request(1, limits.clone());
-    let router = Arc::clone(&parts.router);
-    let mut call = std::pin::pin!(router.acquire(&stalled));
-    assert!(call.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
-    // The grant is sent, but is not read before its delivery bound has passed.
-    parts.until_waiting(0).await;
-    let read_at = parts.clock.now() + 2 * bound;
-    parts.clock.sleep_until(read_at).await;
-    assert!(
-        call.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending(),
-        "an expired grant was returned"
-    );
-    let grant = *soon(call).await.unwrap().slot.grant();
-    assert!(grant.proposed_at >= read_at, "{grant:?}");
+    let (parts, grant, read_at) = soon(async {
+        loop {
+            let parts = start_answering().await;
+            let (grant, read_at) = read_late(&parts, &request(1, limits.clone()), 2 * bound).await;
+            // A slow commit widens the bound, and then the first grant may still be valid.
+            if grant.charge.delivery == bound || grant.proposed_at >= read_at {
+                return (parts, grant, read_at);
+            }
+            parts.end().await;
+        }
+    })
+    .await;
+    assert!(grant.proposed_at >= read_at, "an expired grant was returned: {grant:?}");
     assert_eq!(grant.arrival.get(), 1, "the request lost its place in the queue");
     let tries = [2, 3]
         .map(|id| AcquireRequest { patience: Patience::Never, ..request(id, limits.clone()) });
