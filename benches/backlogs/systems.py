@@ -11,6 +11,7 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, AbstractContextManager, asynccontextmanager
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import celery
 from harness import ROOT
@@ -106,10 +107,10 @@ class Temporal(System):
 
     async def send(self, jobs: Sequence[Job]) -> None:
         niceness = jobs[0].niceness
+        # Only the priority ranks the workflow's own tasks.
+        urgency: dict[str, Any] = {"priority": Priority(priority_key=min(niceness + 1, 5))}
         if self.options.mode == "integration":
-            urgency = {"memo": {"niceness": niceness}}
-        else:
-            urgency = {"priority": Priority(priority_key=min(niceness + 1, 5))}
+            urgency["memo"] = {"niceness": niceness}
         # An overloaded server can lose a task, which only its timeout brings back.
         timeout = {"timeoutSeconds": 40 if self.options.is_patient else 600}
         for first in range(0, len(jobs), self.JOBS_PER_WORKFLOW):

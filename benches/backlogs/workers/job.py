@@ -103,7 +103,12 @@ async def _call_async(job: Message, index: int) -> int:
     streams = _idle_streams.pop() if _idle_streams else await asyncio.open_connection(*_PLATFORM)
     reader, writer = streams
     writer.write(_request(job, index))
-    answer = await reader.readuntil(b"\r\n\r\n")
+    try:
+        answer = await reader.readuntil(b"\r\n\r\n")
+    except asyncio.CancelledError:
+        # The platform counts the call as concurrent until it has answered.
+        await reader.readuntil(b"\r\n\r\n")
+        raise
     _idle_streams.append(streams)
     return _tokens(answer)
 
