@@ -16,6 +16,14 @@ interface Queued {
   readonly send: SendAcquire;
 }
 
+/** The senders of this process that have queued acquires. */
+const backlogged = new Set<AcquireSender>();
+
+/** Whether an acquire of any client waits for its batch. */
+export function hasUnsentAcquires(): boolean {
+  return backlogged.size > 0;
+}
+
 /**
  * Sends acquires in batches that are small enough for the process to start their calls in time.
  * All sessions of a client share one, so that acquires leave in the order in which they were made.
@@ -44,6 +52,7 @@ export class AcquireSender {
     const queue = this.#queues.get(key) ?? new Heap(inTurn);
     this.#queues.set(key, queue);
     queue.push({ pending, send });
+    backlogged.add(this);
     if (!wasEmpty || this.#timer !== undefined) return;
     clock.nextTick(() => {
       if (this.#timer === undefined) this.#sendBatch();
@@ -57,6 +66,7 @@ export class AcquireSender {
       if (queue.size === 0) this.#queues.delete(key);
     }
     if (this.#queues.size > 0) return;
+    backlogged.delete(this);
     clock.clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#inFlight = 0;
@@ -93,6 +103,7 @@ export class AcquireSender {
       if (queue.size > 0) this.#queues.set(key, queue);
       if (queued !== undefined && taken.push(queued) === count) break;
     }
+    if (this.#queues.size === 0) backlogged.delete(this);
     return taken.sort(inTurn);
   }
 

@@ -12,6 +12,7 @@
 import { clock } from "../clock.js";
 import type { Lane } from "../jobs/lane.js";
 import { ROUND_TRIP_MS, type Seat } from "../jobs/wait.js";
+import { startAnswerTimer } from "../session/answer_timer.js";
 import type { ActivitySlots } from "./slots.js";
 
 /**
@@ -103,7 +104,7 @@ export class ActivitySeat implements Seat {
   /** The number of grants given back for lack of a seat. Taking a seat clears `#missedAt`. */
   #misses = 0;
   #missedAt: number | undefined;
-  #lendTimer: NodeJS.Timeout | undefined;
+  #cancelLending: (() => void) | undefined;
 
   constructor(seats: Seats, niceness: number) {
     this.#seats = seats;
@@ -145,7 +146,7 @@ export class ActivitySeat implements Seat {
   }
 
   endWait(): void {
-    clock.clearTimeout(this.#lendTimer);
+    this.#cancelLending?.();
     this.#set({ isWaiting: false, isLent: false, isRequeued: false });
     if (this.#state.isSeated) this.#seats.restartStallTimer();
     if (!this.#isKept) this.#seats.serve();
@@ -198,7 +199,7 @@ export class ActivitySeat implements Seat {
 
   end(): void {
     if (this.#state.isSeated) this.#seats.restartStallTimer();
-    clock.clearTimeout(this.#lendTimer);
+    this.#cancelLending?.();
     this.#set({ isWaiting: false, isLent: false, isSeated: false, isRequeued: false });
     this.#hasEnded = true;
     this.#seats.slots.usage.running -= 1;
@@ -210,6 +211,8 @@ export class ActivitySeat implements Seat {
    * Lends the worker slot, and gives up an unused seat, once a wait outlasts a round trip. The
    * delay doubles with each missed grant, or a slow grant would always find the seat given up. The
    * longest delay applies if the seat could pass to a less urgent activity.
+   *
+   * The worker's own lag must not count as a wait, or an overloaded worker would fetch ever more.
    */
   #lendSoon(): void {
     const lend = () => {
@@ -217,11 +220,11 @@ export class ActivitySeat implements Seat {
       this.#set({ isLent: true, ...(givesUpSeat && { isSeated: false, isRequeued: true }) });
       this.#seats.serve();
     };
-    clock.clearTimeout(this.#lendTimer);
+    this.#cancelLending?.();
     const last = this.#misses > 0 ? this.#seats.queue.at(-1) : undefined;
     const outranks = last !== undefined && last.#niceness > this.#niceness;
     const ms = outranks ? Infinity : ROUND_TRIP_MS * 2 ** this.#misses;
-    this.#lendTimer = clock.setTimeout(lend, Math.min(ms, MAX_KEPT_MS));
+    this.#cancelLending = startAnswerTimer(Math.min(ms, MAX_KEPT_MS), lend);
   }
 
   #leaveQueue(): void {
