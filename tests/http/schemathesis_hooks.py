@@ -37,6 +37,9 @@ def before_call(context, case, kwargs):
     fit_reserves(case.body)
     if case.operation.path.endswith(("/penalize", "/pause", "/resume", "/reset")):
         name_scope_once(case)
+        # The server takes these two for an absent body on purpose, so try another wrong type.
+        if case.body in (None, ""):
+            case.body = False
     if case.operation.path != "/v1/acquire" or not isinstance(case.body, dict):
         return
     # Invalid values stay unchanged.
