@@ -56,9 +56,13 @@ def test_many_long_waits_are_one_warning(
         async with AsyncTurnstile([node.address], SECRET, logger=log) as client:
             (await client.acquire(hourly)).done()
             waiters = [asyncio.ensure_future(client.acquire(hourly)) for _ in range(count)]
+            # The client parks the rest.
+            sent = min(count, 9000)
             await asyncio.to_thread(
-                wait_until, lambda: metric(node, "turnstile_queued_requests") == count, 300
+                wait_until, lambda: metric(node, "turnstile_queued_requests") >= sent, 300
             )
+            protocol = client._handle.sessions.first._protocol
+            await asyncio.to_thread(wait_until, lambda: len(protocol.pending_acquires) == count)
             log.clear()
             monkeypatch.setattr("turnstile._base.log.LONG_WAIT_SECONDS", 0)
             await asyncio.to_thread(wait_until, lambda: log)

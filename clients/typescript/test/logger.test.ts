@@ -32,7 +32,9 @@ test("many long waits are one warning", async (t) => {
   const waiters = Promise.allSettled(
     Array.from({ length: count }, () => turnstile.acquire(hourly)),
   );
-  await until("all wait", async () => (await waitersOf(address, hourly)) === count, 120_000);
+  // The client parks the rest.
+  const sent = Math.min(count, 9000);
+  await until("all wait", async () => (await waitersOf(address, hourly)) >= sent, 120_000);
   const now = process.hrtime.bigint.bind(process.hrtime);
   t.mock.method(process.hrtime, "bigint", () => now() + 10_000_000_000n);
   await until("a warning", () => lines.length > 0);
