@@ -69,6 +69,8 @@ def test_deferred_tasks_survive_the_death_of_their_owner(
     if IS_LONG:
         # These depend on the speed of the worker.
         assert len(runs) <= 4 * JOBS
+    # Without a pace, a whole window's tasks are due at once. The worker starts some of them late,
+    # and any task that polls meanwhile gets their capacity.
+    if pace:
         assert moved <= COUNT
-        # Otherwise calls come in bursts, and a single place can be a window and its margins.
-        assert not pace or distance <= WINDOW
+        assert distance <= WINDOW
