@@ -43,7 +43,11 @@ pub fn check(world: &World) -> Option<String> {
 
 /// The count of the strictest limit. A platform may report three times the stated one.
 fn most_in_a_window(history: &ConnectionHistory) -> u64 {
-    history.connection.units * if history.connection.is_following() { 3 } else { 1 }
+    let connection = &history.connection;
+    // `with_places` sets `units` to a concurrency limit that it may then leave out.
+    let limits = connection.limits.iter().flatten();
+    let strictest = limits.map(|limit| u64::from(limit.request_count().get())).min();
+    connection.units.max(strictest.unwrap_or(0)) * if connection.is_following() { 3 } else { 1 }
 }
 
 /// The number of ring changes since the first charge. An owner that loses a connection cannot
