@@ -171,16 +171,6 @@ impl Gates {
             return None;
         }
         self.wake_at(id, None);
-        // Remove the cached ranks now, because a new gate may reuse the id and get the same ranks
-        // before the next refresh.
-        for (_, Group { boundary, .. }) in self.groups.extract_if((id, 0)..(id + 1, 0), |_, _| true)
-        {
-            for (side, rank) in boundary.sides() {
-                if let Some(rank) = rank {
-                    self.ranks.remove(&(id, side, rank));
-                }
-            }
-        }
         self.all.remove(id).map(|gate| gate.account)
     }
 

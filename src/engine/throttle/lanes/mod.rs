@@ -87,6 +87,8 @@ mod proposal;
 mod ready;
 mod requests;
 mod tenants;
+#[cfg(test)]
+mod tests;
 mod turns;
 
 use std::collections::VecDeque;

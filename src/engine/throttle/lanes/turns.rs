@@ -39,11 +39,19 @@ pub(super) struct Rank {
     pub position: QueuePosition,
     /// Breaks ties between requests with the same ticket, which share a queue position.
     pub id: EntryId,
+    /// Keeps the cached ranks of two shares distinct. Entry ids are reused, so removing one share's
+    /// stale rank from a set could otherwise remove another share's current rank.
+    share: ShareId,
 }
 
 impl Rank {
-    pub(super) const BEST: Self =
-        Self { niceness: Niceness::URGENT, turn: 0, position: QueuePosition::FIRST, id: 0 };
+    pub(super) const BEST: Self = Self {
+        niceness: Niceness::URGENT,
+        turn: 0,
+        position: QueuePosition::FIRST,
+        id: 0,
+        share: 0,
+    };
 }
 
 pub(super) type ShareId = usize;
@@ -205,7 +213,7 @@ impl Turns {
         let share = must_exist(self.shares.get(id))?;
         let turn = if ahead == 0 { share.oldest_head_turn } else { share.next_turn + ahead };
         let niceness = must_exist(self.levels.get(share.level))?.key.niceness;
-        Some(Rank { niceness, turn, position, id: head })
+        Some(Rank { niceness, turn, position, id: head, share: id })
     }
 
     /// Advances a tenant's turn for a planned call. A tenant whose turn has passed keeps no credit.
