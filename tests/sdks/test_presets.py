@@ -2,8 +2,8 @@
 
 The short form judges the first budget of a rule. Its window lasts for hours, in the platform and in
 the preset alike, and a workload ends when the gateway refers its callers to the next one. Budgets
-of thousands of calls are divided. With ``TURNSTILE_TEST_LONG=1`` no figure changes, and all
-workloads run together for three minutes.
+of thousands of calls are divided. With ``TURNSTILE_TEST_LONG=1`` only the highest rate is divided,
+and all workloads run together for three minutes.
 """
 
 from __future__ import annotations
@@ -112,7 +112,7 @@ def run(gateway: Gateway, number: int) -> tuple[Tally, float]:
 
     binding = VENDORS[workload.preset].rule(workload.rule)
     lasting = LastingScale(counts=workload.count_divisor, binding_seconds=binding.span)
-    scale = Scale() if IS_LONG else lasting
+    scale = Scale(counts=workload.long_count_divisor) if IS_LONG else lasting
     with Platform(VENDORS[workload.preset].scaled(scale)) as platform:
         gateway.register_preset(upstream, workload.preset, platform.emulator, scale)
         meters = [meter_of(platform, workload.rule, request) for request in workload.requests]

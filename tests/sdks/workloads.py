@@ -30,6 +30,8 @@ class Workload:
     requests: Sequence[Request]
     count_divisor: int = 1
     """By which the short form divides the limits."""
+    long_count_divisor: int = 1
+    """The same for the long form, if one Python process cannot send and serve the whole rate."""
     least_used: float = 0.9
     """Lower where the gateway cannot count as the vendor does, and stays on the safe side."""
 
@@ -192,7 +194,7 @@ WORKLOADS = [
         ("two endpoints", "endpoint", get("/v1/customers", "/v1/customers/cus_a"), 2),
         ("many endpoints", "account", get(*(f"/v1/{kind}" for kind in STRIPE_LISTS)), 4),
         ("searches", "search", get("/v1/customers/search", "/v1/charges/search"), 2),
-        ("meter events", "meter events", [Request("POST /v1/billing/meter_events", {})], 20),
+        ("meter events", "meter events", [Request("POST /v1/billing/meter_events", {})], 20, 5),
     ),
     *of(
         "google-drive",
