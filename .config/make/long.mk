@@ -4,15 +4,24 @@
 # These take a few minutes each.
 WHOLE_SUITES := lint test-slow test-timed instructions test-clients test-upgrade deploy-check test-kubernetes
 
+# The ordinary suites at larger sizes. Each is a form, so that a failure repeats only one of them.
+LARGE_SUITES := large-rust large-python large-typescript large-sdks large-frameworks large-page
+
 # These have larger sizes, more seeds, other versions, or bounds on time.
-LONG_FORMS := test-large model sim limits progress days mutants failover chaos fleet time-bounds \
-	margins platforms budgets holders connectors-worker same-result conformance-mutants \
+LONG_FORMS := $(LARGE_SUITES) model sim limits progress days mutants failover chaos fleet \
+	time-bounds margins platforms budgets holders connectors-worker same-result conformance-mutants \
 	kubernetes upgrades test-install jobs backlogs batching fuzz soak
 
-.PHONY: test-large
-test-large: binary
-	TURNSTILE_TEST_LONG=1 $(MAKE) --keep-going CI_TESTS= test-untimed test-slow instructions \
-		test-clients-python test-clients-typescript test-sdks test-frameworks test-page
+.PHONY: test-large $(LARGE_SUITES)
+test-large: $(LARGE_SUITES)
+large-rust: ENLARGED := test-untimed test-slow instructions
+large-python: ENLARGED := test-clients-python
+large-typescript: ENLARGED := test-clients-typescript
+large-sdks: ENLARGED := test-sdks
+large-frameworks: ENLARGED := test-frameworks
+large-page: ENLARGED := test-page
+$(LARGE_SUITES): binary
+	TURNSTILE_TEST_LONG=1 $(MAKE) --keep-going CI_TESTS= $(ENLARGED)
 
 .PHONY: known-forms
 known-forms:
