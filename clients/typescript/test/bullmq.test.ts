@@ -95,10 +95,11 @@ test("a job that its scope defers holds up no other tenant", WITH_REDIS, async (
 test("each run sees the data of its job as it was stored", WITH_REDIS, async (t) => {
   const { fake, queue, work, reach, stored } = await exhausted(t);
   const all = [{ pages: [1, 2] }, [1, 2], "text", 0];
-  const seen: unknown[] = [];
+  // With two slots, BullMQ itself starts jobs in either order.
+  const seen: { id: string | undefined; data: unknown }[] = [];
   work(
     withTurnstile(async (job: Job<unknown>) => {
-      seen.push(structuredClone(job.data));
+      seen.push({ id: job.id, data: structuredClone(job.data) });
       if (Array.isArray(job.data)) job.data.pop();
       if (job.attemptsStarted === 1) await fake.acquire(github);
     }),
@@ -107,7 +108,10 @@ test("each run sees the data of its job as it was stored", WITH_REDIS, async (t)
   await reach("delayed", all.length);
   for (const job of jobs) await job.promote();
   await reach("completed", all.length);
-  assert.deepEqual(seen, [...all, ...all]);
+  assert.deepEqual(
+    jobs.map((job) => seen.filter(({ id }) => id === job.id).map(({ data }) => data)),
+    all.map((data) => [data, data]),
+  );
   assert.deepEqual(await Promise.all(jobs.map(async (job) => (await stored(job)).data)), all);
 });
 
