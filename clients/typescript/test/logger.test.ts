@@ -5,6 +5,7 @@ import { test } from "node:test";
 
 import { AllocationClient, Turnstile, type Logger } from "../src/index.js";
 import { ClientLog, NodeLog } from "../src/log.js";
+import { NodeChannel } from "../src/session/node_channel.js";
 import { connection } from "./support/client.js";
 import { IS_LONG, kill, startNode, until, waitersOf } from "./support/processes.js";
 import "./support/mockable_clock.js";
@@ -43,6 +44,29 @@ test("many long waits are one warning", async (t) => {
   const line = `warn: a call has waited \\d+ s for "slack/${hourly.connection}"; waiting: ${count}; the limit .*`;
   assert.match(lines.join("\n"), new RegExp(`^${line}$`));
 });
+
+for (const [times, ending] of [
+  [1, /waiting: 1; the limit /],
+  [2, /waiting: 1$/],
+] as const) {
+  test(`a long wait is reported after ${times} failed lookups of its cause`, async (t) => {
+    const { logger, lines } = recorded();
+    const { address } = await startNode(t);
+    const turnstile = new Turnstile({ nodes: [address], logger });
+    t.after(() => turnstile.close());
+    const hourly = connection(1, 3600);
+    await turnstile.throttle(hourly, () => undefined);
+    const refuse = () => Promise.reject(new Error("NGHTTP2_REFUSED_STREAM"));
+    t.mock.method(NodeChannel.prototype, "explain", refuse, { times });
+    void Promise.allSettled([turnstile.acquire(hourly)]);
+    await until("the call waits", async () => (await waitersOf(address, hourly)) === 1);
+    const now = process.hrtime.bigint.bind(process.hrtime);
+    t.mock.method(process.hrtime, "bigint", () => now() + 10_000_000_000n);
+    const warning = () => lines.find((line) => line.includes("has waited"));
+    await until("a warning", () => warning() !== undefined);
+    assert.match(warning() ?? "", ending);
+  });
+}
 
 test("a failover, a lost cluster and its return are reported", async (t) => {
   const start = (listen?: string) => startNode(t, listen, ["--client-timeout=1s"]);

@@ -44,6 +44,7 @@ export class OwnerSessions {
   #detours = 0;
   #countedSince = 0;
   #openedAt = 0;
+  #hasPostponedWarning = false;
 
   constructor(
     addresses: readonly string[],
@@ -117,6 +118,10 @@ export class OwnerSessions {
     const seconds = Number(clock.nanos() - call.beganAt) / 1e9;
     if (seconds < LONG_WAIT_SECONDS) return;
     const answer = await session.explain(call, timeouts.answerMs)?.catch(() => undefined);
+    // After a stall of the event loop, the first check can use a socket that the node has closed.
+    // A warning without its cause would suppress the next warning for a minute.
+    this.#hasPostponedWarning = answer === undefined && !this.#hasPostponedWarning;
+    if (this.#hasPostponedWarning) return;
     const name = nameOf(call.request);
     const cause = answer && describeWait(answer, name, session.address);
     call.listener.asCaller?.(() => {
