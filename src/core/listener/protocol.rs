@@ -22,7 +22,11 @@ const PREFACE: &[u8; 24] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 /// TCP keepalive: how long a connection is idle before the first probe, the time between probes,
 /// and how many may stay unanswered.
-const KEEPALIVE_IDLE: Duration = Duration::from_secs(15);
+///
+/// The idle time is a prime, so that our probes rarely coincide with those of a client. If two
+/// probes cross on a busy machine, Linux can drop one for its outdated timestamp. reqwest probes
+/// every 15 s, and fails a waiting request after a single lost probe.
+const KEEPALIVE_IDLE: Duration = Duration::from_secs(13);
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(5);
 const KEEPALIVE_PROBES: u32 = 3;
 
@@ -167,5 +171,25 @@ impl AsyncWrite for ReplayStream {
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.stream).poll_shutdown(cx)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn keepalive_probes_avoid_those_of_common_clients_for_two_minutes() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let stream = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+        enable_keepalive(&stream).unwrap();
+        let period = usize::try_from(sockopt::tcp_keepidle(&stream).unwrap().as_secs()).unwrap();
+        for second in (period..=120).step_by(period) {
+            for client_period in [10, 15, 30, 60] {
+                assert_ne!(second % client_period, 0, "both ends probe after {second} s");
+            }
+        }
     }
 }
