@@ -15,6 +15,7 @@ Drive's bursts they would notice other calls later than the guard of a short win
 
 from __future__ import annotations
 
+import gc
 import json
 import os
 import sys
@@ -189,6 +190,10 @@ def results_of(tmp_path_factory: pytest.TempPathFactory) -> Callable[[Backlog], 
     @cache
     def run(*platforms: str) -> Results:
         with ExitStack() as stack:
+            # The platforms run in this process. A full collection can stop them for longer than
+            # the guard of a limit per second, and they would then count calls too late.
+            gc.disable()
+            stack.callback(gc.enable)
             cluster = stack.enter_context(Cluster.start(tmp_path_factory.mktemp("nodes")))
             return work_through_kills(cluster, stack, platforms)
 
