@@ -4,6 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { basename, resolve } from "node:path";
+import { finished } from "node:stream/promises";
 import { run } from "node:test";
 import { spec } from "node:test/reporters";
 
@@ -24,6 +25,9 @@ const SLOWEST = [
   "context",
 ];
 
+/** These files have bounds that need idle CPU time, so each runs alone after the others. */
+const TIMED = IS_LONG ? ["bullmq_backlog"] : [];
+
 /** A test that hangs fails its file after this time. */
 const FILE_TIMEOUT_MS = IS_LONG ? Infinity : 900_000;
 
@@ -33,15 +37,23 @@ const files = process.argv.slice(2).map((file) => resolve(file));
 if (files.length === 0) throw new RangeError("no test file is named");
 files.sort((a, b) => rankOf(a) - rankOf(b));
 
-run({ files, concurrency: CONCURRENCY, timeout: FILE_TIMEOUT_MS })
-  .on("test:fail", () => (process.exitCode = 1))
-  .on("test:pass", ({ name, skip = false }) => {
-    if (!IS_STRICT || skip === false || isAllowed(String(skip))) return;
-    console.error(`"${name}" is skipped, which TURNSTILE_TEST_STRICT forbids: ${String(skip)}`);
-    process.exitCode = 1;
-  })
-  .compose<NodeJS.ReadableStream>(new spec())
-  .pipe(process.stdout);
+const timed = files.filter((file) => TIMED.includes(basename(file, ".test.js")));
+const untimed = files.filter((file) => !timed.includes(file));
+if (untimed.length > 0) await runTogether(untimed);
+for (const file of timed) await runTogether([file]);
+
+async function runTogether(group: string[]): Promise<void> {
+  const report = run({ files: group, concurrency: CONCURRENCY, timeout: FILE_TIMEOUT_MS })
+    .on("test:fail", () => (process.exitCode = 1))
+    .on("test:pass", ({ name, skip = false }) => {
+      if (!IS_STRICT || skip === false || isAllowed(String(skip))) return;
+      console.error(`"${name}" is skipped, which TURNSTILE_TEST_STRICT forbids: ${String(skip)}`);
+      process.exitCode = 1;
+    })
+    .compose<NodeJS.ReadableStream>(new spec());
+  report.pipe(process.stdout);
+  await finished(report, { writable: false });
+}
 
 function rankOf(file: string): number {
   const rank = SLOWEST.indexOf(basename(file, ".test.js"));
