@@ -46,6 +46,7 @@ impl Connection {
             .iter()
             .rposition(|charged| charged.owner.is_some_and(|other| other != owner))
             .map_or(0, |other| other + 1);
+        let has_bucket = self.limits.keys().any(|limit| limit.algorithm().is_bucket());
         let Some(own) = self.charges.get_mut(own_from..) else { return };
         let mut cost = returned.cost;
         let is_same = |charged: &&mut ChargeRecord| {
@@ -57,7 +58,22 @@ impl Connection {
         for charged in own.iter_mut().rev().filter(is_same) {
             let taken = cost.min(charged.left);
             (charged.left, cost) = (charged.left - taken, cost - taken);
+            if has_bucket {
+                charged.maybe_left = charged.maybe_left + taken;
+            }
         }
+    }
+
+    /// Takes a refund that the ledger has reported out of a charge.
+    fn take_refund(&mut self, charge: Charge, mut refunded: Cost) {
+        let charges = self.charges.iter_mut().rev();
+        for charged in charges.filter(|it| it.owner.is_some() && it.charge == charge) {
+            for part in [&mut charged.left, &mut charged.maybe_left] {
+                let taken = refunded.min(*part);
+                (*part, refunded) = (*part - taken, refunded - taken);
+            }
+        }
+        assert_eq!(refunded, Cost::ZERO, "more came back than was left");
     }
 
     /// Records the start of a charge's calls, by their age.
@@ -110,7 +126,7 @@ impl Connection {
         };
         let counts = self.limits.iter().any(counts);
         match *result {
-            AdjustmentOutcome::Released { request: of, charge: from, mut refunded } => {
+            AdjustmentOutcome::Released { request: of, charge: from, refunded } => {
                 assert_eq!((of, from), (request, charge));
                 assert!(self.released.insert(permit), "returned twice");
                 assert!(
@@ -119,12 +135,7 @@ impl Connection {
                 );
                 assert!(refunded != Cost::ZERO && refunded.fits_in(cost));
                 self.estimates.refund(charge, cost);
-                for charged in self.charges.iter_mut().rev().filter(|charged| is_same(&&**charged))
-                {
-                    let taken = refunded.min(charged.left);
-                    (charged.left, refunded) = (charged.left - taken, refunded - taken);
-                }
-                assert_eq!(refunded, Cost::ZERO, "more came back than was left");
+                self.take_refund(charge, refunded);
             }
             AdjustmentOutcome::Duplicate => assert!(self.released.contains(&permit)),
             AdjustmentOutcome::Unknown => {
@@ -146,19 +157,10 @@ impl Connection {
         if self.released.contains(&reconcile.permit) {
             return assert_eq!(*result, AdjustmentOutcome::Unknown, "the permit was returned");
         }
-        let Some((mut refunded, overage)) = self.estimates.check(reconcile, result, now) else {
+        let Some((refunded, overage)) = self.estimates.check(reconcile, result, now) else {
             return;
         };
-        for charged in self
-            .charges
-            .iter_mut()
-            .rev()
-            .filter(|charged| charged.owner.is_some() && charged.charge == reconcile.charge)
-        {
-            let taken = refunded.min(charged.left);
-            (charged.left, refunded) = (charged.left - taken, refunded - taken);
-        }
-        assert_eq!(refunded, Cost::ZERO, "more came back than was left");
+        self.take_refund(reconcile.charge, refunded);
         if overage != Cost::ZERO {
             self.charges.push(ChargeRecord::new(
                 None,

@@ -14,11 +14,14 @@ pub(crate) struct ChargeRecord {
     /// The latest time at which its calls may have started.
     pub(crate) started_by: LedgerTime,
     pub(crate) left: Cost,
+    /// What the owner has returned to a bucket. The ledger does not report how much of a return the
+    /// bucket has refunded, so a later refund may still take this part.
+    pub(crate) maybe_left: Cost,
 }
 
 impl ChargeRecord {
     pub(crate) fn new(owner: Option<Incarnation>, charge: Charge, left: Cost) -> Self {
-        Self { owner, charge, started_by: charge.counted_from(), left }
+        Self { owner, charge, started_by: charge.counted_from(), left, maybe_left: Cost::ZERO }
     }
 
     pub(crate) fn leaves(&self, limit: &RateLimit) -> LedgerTime {
