@@ -50,6 +50,11 @@ impl Load {
             }
         }
         assert!(!self.owner.answers.is_empty(), "nothing is granted any more");
+        self.take_grants()
+    }
+
+    /// Returns the kinds and costs of the grants since the last call.
+    fn take_grants(&mut self) -> Vec<(usize, u64)> {
         let answers = self.owner.answers.drain(..);
         answers.map(|(number, answer)| answer.map(|_| self.requests[number]).unwrap()).collect()
     }
@@ -189,23 +194,67 @@ fn a_brief_refusal_in_one_scope_does_not_free_the_room_that_a_request_keeps_in_o
     }
 }
 
-/// Whether a request that needs all room of three scopes gets it beside endless cheap ones. Each
-/// kind of those has its scopes and its tenant.
-fn costly_request_is_granted(
+/// The ledger briefly refuses the costly request at the connection, while cheap requests rank first
+/// there.
+#[test]
+fn a_refusal_at_the_connection_does_not_free_the_capacity_that_a_request_has_reserved() {
+    let cheap = [(vec![0, 2], 2), (vec![0], 0), (vec![2], 2), (vec![0, 1], 1), (vec![], 0)];
+    assert!(costly_request_is_granted(&cheap, 0, Duration::ZERO));
+}
+
+/// The urgent request needs no scope, but takes a slot of the costly request's charge.
+#[test]
+fn an_urgent_arrival_during_a_commit_does_not_free_the_capacity_that_a_request_has_reserved() {
+    const COMMIT: Duration = ms(3);
+    let cheap = [(vec![1, 2], 2), (vec![1], 2), (vec![2], 0)];
+    let wait = |urgent_after: Option<Duration>| {
+        let (mut load, scopings) = costly_behind_cheap(&cheap, 1, 1, COMMIT);
+        let (costly, urgent, began) = (cheap.len(), cheap.len() + 1, load.owner.now);
+        let is_granted_after = |elapsed: &Duration| {
+            while load.owner.step(began + *elapsed) {}
+            let granted = load.take_grants();
+            for &(kind, _) in granted.iter().filter(|(kind, _)| *kind < costly) {
+                load.send(kind, 1, 1, &scopings[kind]);
+            }
+            if urgent_after == Some(*elapsed) {
+                load.send(urgent, 1, 0, &None);
+            }
+            granted.iter().any(|(kind, _)| *kind == costly)
+        };
+        (1..5_000).map(ms).find(is_granted_after).unwrap()
+    };
+    let undisturbed = wait(None);
+    assert_eq!(wait(Some(undisturbed - ms(1))), undisturbed + COMMIT);
+}
+
+/// Sends a backlog of cheap requests, and then a request that needs all capacity of three scopes.
+/// Each kind of cheap request has its scopes and its tenant, which are returned too.
+fn costly_behind_cheap(
     cheap: &[(Vec<usize>, usize)],
-    niceness: u32,
+    cheap_niceness: u32,
+    costly_niceness: u32,
     commit_delay: Duration,
-) -> bool {
+) -> (Load, Vec<Option<Scoping>>) {
     let scopes = |names: &[usize]| names.iter().map(|it| scope(&it.to_string(), TIGHT)).collect();
     let cheap: Vec<_> =
         cheap.iter().map(|(names, tenant)| scoping(scopes(names), *tenant, 1)).collect();
     let mut load = Load::new(3 * TIGHT);
     load.owner.commit_delay = commit_delay;
     for (kind, scoping) in cheap.iter().enumerate() {
-        (0..TIGHT).for_each(|_| load.send(kind, 1, niceness, scoping));
+        (0..TIGHT).for_each(|_| load.send(kind, 1, cheap_niceness, scoping));
     }
+    load.send(cheap.len(), TIGHT.into(), costly_niceness, &scoping(scopes(&[0, 1, 2]), 0, 1));
+    (load, cheap)
+}
+
+/// Whether the costly request is granted beside endless cheap ones.
+fn costly_request_is_granted(
+    cheap: &[(Vec<usize>, usize)],
+    niceness: u32,
+    commit_delay: Duration,
+) -> bool {
+    let (mut load, cheap) = costly_behind_cheap(cheap, niceness, 0, commit_delay);
     let (costly, began) = (cheap.len(), load.owner.now);
-    load.send(costly, TIGHT.into(), 0, &scoping(scopes(&[0, 1, 2]), 0, 1));
     // In each of its four queues, it waits for those before it and for an empty window.
     let longest = WINDOW * 4 * (u32::try_from(cheap.len()).unwrap() + 2);
     while load.owner.now <= began + longest {

@@ -280,8 +280,11 @@ impl Lanes {
 
     /// Rolls back the calls that were not granted: each call returns to its lane, and the tenant
     /// gets the turn back. Also clears the planned costs.
+    ///
+    /// A call also returns to the gates that the call had passed. Otherwise the requests that wait
+    /// behind the call would take the reserved capacity, and could starve a costly request.
     fn end_plan(&mut self) {
-        let plan = std::mem::take(&mut self.plan);
+        let mut plan = std::mem::take(&mut self.plan);
         for id in plan.calls.into_iter().rev() {
             let Some((entry, lane, turns)) = self.requests.get_mut(id) else { continue };
             entry.state = entry.state.index().map_or(entry.state, State::Waiting);
@@ -294,6 +297,11 @@ impl Lanes {
             }
             self.ready.invalidate_rank(lane.share_at(lane.connection_index()));
             self.enqueue(id);
+            if let Some(gates) = plan.passed_gates.remove(&id)
+                && self.requests.get(id).is_some_and(|(_, lane)| lane.head == Some(id))
+            {
+                self.join_gates(id, gates);
+            }
         }
         self.planned = PlannedCost::default();
         for id in plan.scopes {

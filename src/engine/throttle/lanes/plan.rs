@@ -4,6 +4,7 @@
 //! capacity, and sends a head that a scope blocks to a gate. The plan is speculative, so
 //! `assignment` rolls back the calls that get no slot.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::super::Patience;
@@ -37,6 +38,8 @@ pub(super) const MAX_SCOPES_PER_PROPOSAL: usize = 256;
 #[derive(Debug, Default)]
 pub(super) struct Plan {
     pub calls: Vec<EntryId>,
+    /// The gates that each call had passed, if any. A call that is rolled back joins them again.
+    pub passed_gates: BTreeMap<EntryId, Vec<ScopeConstraint>>,
     /// The scopes with a planned cost, in the order of the proposal.
     pub scopes: Vec<AccountId>,
     /// Whether the calls may no longer be the best-ranked requests.
@@ -74,6 +77,7 @@ impl Plan {
     /// Removes a call whose request has left the queue.
     pub(super) fn remove_call(&mut self, id: EntryId) {
         self.calls.retain(|call| *call != id);
+        self.passed_gates.remove(&id);
         self.is_outdated = true;
     }
 }
@@ -379,6 +383,15 @@ impl Lanes {
         self.plan.max_niceness = self.plan.max_niceness.max(Some(lane.niceness));
         self.plan.max_position = self.plan.max_position.max(Some(entry.position));
         self.plan.calls.push(id);
+        if !entry.path.is_empty() {
+            let passed = entry.path.iter().filter_map(|&JoinedGate { gate, account_index }| {
+                Some(ScopeConstraint {
+                    account_index,
+                    constraint: self.gates.get(gate)?.constraint,
+                })
+            });
+            self.plan.passed_gates.insert(id, passed.collect());
+        }
         self.dequeue(id);
     }
 
