@@ -28,8 +28,8 @@ const STABLE_FOR: Duration = Duration::from_millis(600);
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Succession {
     expect: NonZeroUsize,
-    /// Whether the node has loaded a cluster from storage, and has not seen that cluster work
-    /// since.
+    /// Whether the node has loaded a cluster from storage or has founded a successor, and has not
+    /// seen that cluster work since.
     is_restarted: bool,
     /// Whether the node has left a previous cluster to join or found this cluster.
     is_in_successor: bool,

@@ -119,8 +119,9 @@ use crate::rate::Niceness;
 use crate::scope::{ScopeName, Scoping};
 use crate::time::LedgerTime;
 
-/// The most moves that one step makes, and the most scopes or requests that one step visits. The
-/// bound keeps a busy connection from stalling the other connections of the shard.
+/// The most moves that one step makes outside of planning, and the most scopes or requests that
+/// one step visits. The bound keeps a busy connection from stalling the other connections of the
+/// shard.
 const MAX_WORK_PER_STEP: usize = 1024;
 
 /// The most moves while one plan is made. Each planned call may cause several moves at gates.

@@ -1,6 +1,7 @@
 """Merges the scopes and the tenants of a call, the connection and the running job.
 
-Promises: no scope is dropped. The call's scopes come first, and the job's scopes last.
+Promises: the call's scopes come first, then the connection's, and the job's scopes last. A scope of
+the job is left out if the call or the connection has a scope with the same name.
 """
 
 from __future__ import annotations

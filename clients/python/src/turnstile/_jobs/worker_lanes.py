@@ -89,9 +89,7 @@ class WorkerLanes:
             member.lane.begin_wait(member)
 
     def count_as_waiting(self, member: LaneMember) -> None:
-        """Counts a member against the waiting capacity. Not called for requests with no
-        patience.
-        """
+        """Counts a member against the waiting capacity. Not called for requests with patience 0."""
         with self.lock():
             member.lane.long_waiters.add(member)
             self._long_waiters.add(member)
