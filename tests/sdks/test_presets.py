@@ -3,7 +3,7 @@
 The short form judges the first budget of a rule. Its window lasts for hours, in the platform and in
 the preset alike, and a workload ends when the gateway refers its callers to the next one. Budgets
 of thousands of calls are divided. With ``TURNSTILE_TEST_LONG=1`` only the highest rate is divided,
-and all workloads run together for three minutes.
+and the workloads run for three minutes: first those with short windows together, then the others.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ import re
 import subprocess
 import time
 from collections.abc import Iterator
-from concurrent.futures import Future, ProcessPoolExecutor, ThreadPoolExecutor
+from concurrent.futures import Future, ProcessPoolExecutor, ThreadPoolExecutor, wait
 from contextlib import closing
 from dataclasses import dataclass
 from http.client import HTTPConnection, HTTPResponse
@@ -42,6 +42,9 @@ SHORT_WAIT = 5
 """The short form's longest wait, in seconds. The gateway may use all of it before it refuses."""
 LASTING_WINDOW = 12 * HOUR
 """So long that even a bucket takes minutes to regain one call."""
+SHORT_WINDOW = 10
+"""In seconds. The guard of such a window covers only brief stalls of a platform. The long windows'
+bursts of thousands of calls take all CPU time, and would stall the emulators for longer."""
 
 
 @dataclass(frozen=True)
@@ -126,13 +129,24 @@ def run(gateway: Gateway, number: int) -> tuple[Tally, float]:
     return platform.tally, share_used(meters)
 
 
+def has_short_window(workload: Workload) -> bool:
+    return VENDORS[workload.preset].rule(workload.rule).span <= SHORT_WINDOW
+
+
 @pytest.fixture(scope="module")
 def runs(gateway: Gateway, request: pytest.FixtureRequest) -> Iterator[dict[str, Future]]:
     """Starts the selected workloads. In the long form, a process for each keeps it punctual."""
     workloads = selected(request, "workload")
     spawn = get_context("spawn")
     with ProcessPoolExecutor(len(workloads), spawn) if IS_LONG else ThreadPoolExecutor(6) as pool:
-        yield {str(one): pool.submit(run, gateway, WORKLOADS.index(one)) for one in workloads}
+
+        def start(group: list[Workload]) -> dict[str, Future]:
+            return {str(one): pool.submit(run, gateway, WORKLOADS.index(one)) for one in group}
+
+        first = [one for one in workloads if IS_LONG and has_short_window(one)]
+        started = start(first)
+        wait(started.values())
+        yield started | start([one for one in workloads if one not in first])
 
 
 @pytest.mark.parametrize("workload", WORKLOADS, ids=str)
