@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from http import HTTPStatus
 from typing import Any
 
-from harness import BINARY, IS_LONG, PATIENCE, environment, wait_until
+from harness import BINARY, PATIENCE, environment, wait_until
 from vendors.http.emulator import Emulator, EmulatorProcess
 from vendors.http.vendor import Scale
 
@@ -44,9 +44,9 @@ class Gateway:
         return self.url(name)
 
     def register_preset(self, name: str, preset: str, emulator: Emulator, scale: Scale) -> str:
-        """Registers an emulator with a preset, which the short form scales. Returns its URL."""
+        """Registers an emulator with a preset at this scale. Returns its URL."""
         self.set_upstream(name, emulator, "--preset", preset)
-        if IS_LONG:
+        if scale == Scale():
             return self.url(name)
         url = f"http://{self.address}/v1/upstreams/{name}"
         with urllib.request.urlopen(url, timeout=PATIENCE) as response:
