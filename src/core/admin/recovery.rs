@@ -43,7 +43,7 @@ impl Recovery {
     /// Describes the node as the origin of a new cluster.
     ///
     /// # Errors
-    /// When its cluster or that of a peer works, or it has no log.
+    /// When its cluster or that of a peer works or may still resume, or it has no log.
     #[cfg(feature = "server")]
     pub fn survivor(&self) -> Result<Survivor, ForceError> {
         let (peers, consensus) = self.run.borrow().clone().ok_or(ForceError::NoCluster)?;

@@ -1,10 +1,34 @@
 //! A fleet that does not heal explains its outage, and an operator ends it without a restart.
 
-use super::pods::Fleet;
-use crate::support::eventually;
+use std::time::{Duration, Instant};
+
+use super::pods::{Api, Fleet};
+use crate::support::{eventually, temporary_directory};
+use crate::tools::delay_syncs;
 
 const CAUSE: &str = "2 of its 3 voters do not answer";
 const REMEDY: &str = "turnstile force-new-cluster --node";
+
+/// Runs the command until it is refused for `reason`. On a busy machine, another reason may come
+/// first, but the command must never begin.
+async fn until_refused(api: &Api, reason: &str) {
+    eventually("the command gives the reason", async || {
+        let refused = api.command("force-new-cluster --yes").await;
+        assert!(!refused.status.success() && refused.stdout.is_empty(), "{refused:?}");
+        String::from_utf8_lossy(&refused.stderr).contains(reason)
+    })
+    .await;
+}
+
+/// Waits until the node offers a new cluster.
+async fn until_dry_run(api: &Api) {
+    eventually("a dry run", async || {
+        let preview = api.command("force-new-cluster").await;
+        assert_eq!(preview.status.code(), Some(1), "{preview:?}");
+        String::from_utf8_lossy(&preview.stdout).contains("Nothing was changed")
+    })
+    .await;
+}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_outage_names_cause_and_remedy_and_a_running_node_becomes_a_new_cluster() {
@@ -13,8 +37,7 @@ async fn an_outage_names_cause_and_remedy_and_a_running_node_becomes_a_new_clust
     let [voter, learner] = [0, 1].map(|index| fleet.api(running[index]).clone());
     voter.succeed("limits set --platform test --connection strict --limit 1/1h").await;
     let limits = voter.succeed("limits list").await;
-    let refused = voter.command("force-new-cluster --yes").await;
-    assert!(String::from_utf8_lossy(&refused.stderr).contains("has a majority"), "{refused:?}");
+    until_refused(&voter, "has a majority").await;
 
     fleet.kill(&killed);
     fleet.set_listed(&killed, false);
@@ -30,6 +53,14 @@ async fn an_outage_names_cause_and_remedy_and_a_running_node_becomes_a_new_clust
     })
     .await;
 
+    // After a stall, even living voters seem silent, so the node must listen for a second first.
+    fleet.signal(&running[1..], "STOP");
+    assert!(learner.command("force-new-cluster").await.stdout.is_empty(), "the command times out");
+    let resumed_at = Instant::now();
+    fleet.signal(&running[1..], "CONT");
+    until_dry_run(&learner).await;
+    assert!(resumed_at.elapsed() >= Duration::from_secs(1));
+
     // A node that restarts without a majority never finishes its start.
     fleet.kill(&running[..1]);
     fleet.run(&running[..1]);
@@ -37,12 +68,7 @@ async fn an_outage_names_cause_and_remedy_and_a_running_node_becomes_a_new_clust
         voter.get("/readyz").await.is_some_and(|(_, problem)| explains(&problem.to_string()))
     })
     .await;
-    let preview = voter.command("force-new-cluster").await;
-    let page = String::from_utf8_lossy(&preview.stdout);
-    assert!(
-        page.contains("Nothing was changed") && preview.status.code() == Some(1),
-        "{preview:?}"
-    );
+    until_dry_run(&voter).await;
     assert!(!voter.is_ready().await);
 
     let done = voter.succeed("force-new-cluster --yes").await;
@@ -67,4 +93,32 @@ async fn an_outage_names_cause_and_remedy_and_a_running_node_becomes_a_new_clust
     .await;
     let refused = former.command("force-new-cluster --yes").await;
     assert!(String::from_utf8_lossy(&refused.stderr).contains(&rival), "{refused:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cluster_whose_voters_answer_is_not_replaced_during_a_slow_election() {
+    let trial = async |heal: &str| {
+        let mut fleet = Fleet::of_four(&[heal, "--cold-start-hold=0s"]).await;
+        let mut pods = fleet.by_role(&[0, 1, 2, 3]).await;
+        let leader = pods.remove(0);
+        let cluster = fleet.api(pods[0]).status().await["cluster"].clone();
+        let traces = temporary_directory();
+        let hung_disks: Option<Vec<_>> = (pods.iter())
+            .map(|pod| {
+                let trace = traces.path().join(pod.to_string());
+                delay_syncs(fleet.process(*pod).pid(), 60_000_000, &trace)
+            })
+            .collect();
+        let Some(hung_disks) = hung_disks else { return };
+        // No vote for another leader can be saved.
+        fleet.kill(&[leader]);
+
+        // A voter and the learner, which judges by the reports of the voters.
+        for pod in [pods[0], pods[2]] {
+            until_refused(fleet.api(pod), "after an election").await;
+        }
+        drop(hung_disks);
+        assert_eq!(fleet.until_complete(&pods).await, cluster);
+    };
+    tokio::join!(trial("--heal=false"), trial("--heal=true"));
 }

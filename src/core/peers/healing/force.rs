@@ -7,7 +7,8 @@ use thiserror::Error;
 use super::{Inheritance, outage};
 use crate::consensus::Consensus;
 use crate::engine::grant::{ClusterId, NodeId};
-use crate::engine::healing::{Contact, LogPosition, MAX_ANSWER_AGE, Predecessor, Rival};
+use crate::engine::healing::{HealingStatus, LogPosition, MAX_ANSWER_AGE, Predecessor, Rival};
+use crate::engine::membership::PRESENT_WITHIN;
 use crate::peers::Peers;
 
 /// Why no new cluster was forced.
@@ -17,6 +18,16 @@ pub enum ForceError {
     NoCluster,
     #[error("the node's cluster has a majority, so there is nothing to recover")]
     Works,
+    #[error(
+        "the node's cluster has a majority of voters that answer, so it resumes after an \
+         election: if it does not, run `turnstile doctor`, and stop the voters that cannot recover"
+    )]
+    Electing,
+    #[error(
+        "the node has just started or stalled, so it cannot tell yet which voters answer: try \
+         again, and check its CPU limit if this lasts"
+    )]
+    CatchingUp,
     #[error("a second cluster would exceed the limits, because {}", outage::replaced_by(*.0))]
     Replaced(Rival),
     #[error(
@@ -44,7 +55,8 @@ impl Peers {
     /// Describes this node as the founder of a forced cluster.
     ///
     /// # Errors
-    /// When this node's cluster or a peer's cluster works, or the node has no log.
+    /// When this node's cluster or a peer's cluster works or may still resume, or the node has no
+    /// log.
     pub(crate) fn survivor(&self, consensus: &Consensus) -> Result<Survivor, ForceError> {
         // A node that is still catching up has had no quorum contact, so check the peers too.
         let is_isolated = *self.shared.is_isolated.borrow();
@@ -56,13 +68,15 @@ impl Peers {
         }
         let (node, cluster) = (self.node(), self.shared.identity.cluster());
         let log = consensus.log_position().ok_or(ForceError::NoLog { node })?;
-        let now = self.clock().now();
-        let log_of = |contact: Contact| {
-            let answer = contact.answer.filter(|answer| now < answer.asked_at + MAX_ANSWER_AGE)?;
-            answer.report.healing.log.filter(|_| answer.report.cluster == Some(cluster))
-        };
-        let links = self.links();
-        let logs = links.iter().filter_map(|link| Some((log_of(link.contact())?, link.address())));
+        let members = self.answering_members();
+        if self.can_elect(consensus, &members) {
+            return Err(ForceError::Electing);
+        }
+        let caught_up_at = *self.shared.healing.caught_up_at.lock();
+        if caught_up_at.is_none_or(|at| self.clock().now() >= at + PRESENT_WITHIN) {
+            return Err(ForceError::CatchingUp);
+        }
+        let logs = members.into_iter().filter_map(|(address, status)| Some((status.log?, address)));
         let longer = logs.max().filter(|(longest, _)| *longest > log);
         Ok(Survivor {
             node,
@@ -70,8 +84,34 @@ impl Peers {
             voters: consensus.raft_status().voters,
             log,
             tracked: consensus.ledger().tracked(),
-            longer_log_at: longer.map(|(_, address)| address.to_owned()),
+            longer_log_at: longer.map(|(_, address)| address),
         })
+    }
+
+    /// The address and status of each other node of this cluster that has answered recently.
+    fn answering_members(&self) -> Vec<(String, HealingStatus)> {
+        let (now, cluster) = (self.clock().now(), self.shared.identity.cluster());
+        let links = self.links();
+        let members = links.iter().filter_map(|link| {
+            let answer = link.contact().answer?;
+            (now < answer.asked_at + MAX_ANSWER_AGE && answer.report.cluster == Some(cluster))
+                .then(|| (link.address().to_owned(), answer.report.healing))
+        });
+        members.collect()
+    }
+
+    /// Whether an election can end the outage, so that a new cluster would cause split brain.
+    fn can_elect(&self, consensus: &Consensus, members: &[(String, HealingStatus)]) -> bool {
+        let own = self.healing_status();
+        if own.heals {
+            // A majority is not enough here, because its leader also needs a mandate.
+            return own.is_electable || members.iter().any(|(_, status)| status.is_electable);
+        }
+        let has_majority = |voters: &BTreeSet<NodeId>| {
+            voters.iter().filter(|voter| self.is_present(**voter)).count() > voters.len() / 2
+        };
+        let voter_sets = consensus.voter_sets().0;
+        !voter_sets.is_empty() && voter_sets.iter().all(has_majority)
     }
 
     /// Makes this node found a successor in the next step. The nodes at suspected addresses count

@@ -119,6 +119,9 @@ pub(super) struct HealingState {
     outage: Mutex<Option<String>>,
     /// An operator's pending request to force a new cluster.
     forced: Mutex<Option<Inheritance>>,
+    /// The time of the last step at which silent peers were really silent, and did not only seem so
+    /// because this node had just started or stalled.
+    caught_up_at: Mutex<Option<Timestamp>>,
     serves_since: Mutex<Option<Timestamp>>,
     /// Why the cold-start wait has not begun. `None` unless the cluster is on probation.
     probation: Mutex<Option<String>>,
@@ -135,6 +138,7 @@ impl HealingState {
             lookup_error: Mutex::default(),
             outage: Mutex::default(),
             forced: Mutex::default(),
+            caught_up_at: Mutex::default(),
             serves_since: Mutex::default(),
             probation: Mutex::default(),
             stop_warning: Mutex::default(),
@@ -213,6 +217,8 @@ pub(crate) fn heal(
         succession,
         outages: OutageLog::new(now),
         stop_warnings: StopWarningLog::default(),
+        started_at: now,
+        stepped_at: now,
         catches_up_until: now,
     }
     .run()
@@ -233,6 +239,8 @@ struct Healer {
     succession: Succession,
     outages: OutageLog,
     stop_warnings: StopWarningLog,
+    started_at: Timestamp,
+    stepped_at: Timestamp,
     /// Until when the silence of peers may be due to a stall of this node.
     catches_up_until: Timestamp,
 }
@@ -251,11 +259,7 @@ impl Healer {
             let interval = if is_steady { STEADY_INTERVAL } else { OUTAGE_INTERVAL };
             // A new replica may be the leader within a moment, so a change of roles ends the wait.
             let mut changed = peers.shared.changed.subscribe();
-            let slept_at = peers.clock().now();
             drop(clock::timeout(clock::until_tick(interval), changed.changed()).await);
-            if peers.clock().now() >= slept_at + PRESENT_WITHIN {
-                self.catches_up_until = peers.clock().now() + PRESENT_WITHIN;
-            }
         }
     }
 
@@ -263,6 +267,9 @@ impl Healer {
         if let Some(inheritance) = self.peers.shared.healing.forced.lock().take() {
             events::warn!("an operator has forced a new cluster with this node's ledger");
             return Some(Restart { role: NextRole::Successor, inheritance });
+        }
+        if view.now >= std::mem::replace(&mut self.stepped_at, view.now) + PRESENT_WITHIN {
+            self.catches_up_until = view.now + PRESENT_WITHIN;
         }
         let waits_until = self.config.heals.then(|| self.update_mandate(view)).flatten();
         let state = &self.peers.shared.healing;
@@ -294,6 +301,9 @@ impl Healer {
             self.outages.log(view.now, outage.as_deref());
         }
         *state.outage.lock() = outage;
+        if view.now >= self.catches_up_until.max(self.started_at + PRESENT_WITHIN) {
+            *state.caught_up_at.lock() = Some(view.now);
+        }
         self.restart_after(&step, view)
     }
 

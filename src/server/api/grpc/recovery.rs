@@ -16,6 +16,10 @@ use crate::wire::v1::recovery_service_server::{RecoveryService, RecoveryServiceS
 /// How long a node may take to convert its log. A million connections take seconds.
 const FORCE_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// How long a request waits for a node that has just started. The command line waits for 2 s.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(1500);
+const CATCH_UP_INTERVAL: Duration = Duration::from_millis(50);
+
 #[derive(Debug)]
 pub(in crate::api) struct RecoveryApi {
     recovery: Recovery,
@@ -29,6 +33,21 @@ pub(in crate::api) fn service(
 ) -> RecoveryServiceServer<RecoveryApi> {
     let service = RecoveryServiceServer::new(RecoveryApi { recovery, admin });
     service.max_decoding_message_size(MAX_MESSAGE_BYTES)
+}
+
+impl RecoveryApi {
+    /// Waits for the node to catch up, so that a script can force a cluster right after a start.
+    async fn survivor(&self) -> Result<Survivor, ForceError> {
+        let caught_up = async {
+            loop {
+                match self.recovery.survivor() {
+                    Err(ForceError::CatchingUp) => clock::sleep(CATCH_UP_INTERVAL).await,
+                    survivor => return survivor,
+                }
+            }
+        };
+        clock::timeout(CATCH_UP_TIMEOUT, caught_up).await.unwrap_or(Err(ForceError::CatchingUp))
+    }
 }
 
 #[tonic::async_trait]
@@ -55,7 +74,7 @@ impl RecoveryService for RecoveryApi {
         request: Request<v1::ForceNewClusterRequest>,
     ) -> Result<Response<v1::ForceNewClusterResponse>, Status> {
         let Survivor { node, cluster, voters, log, tracked, longer_log_at } =
-            self.recovery.survivor().map_err(refusal)?;
+            self.survivor().await.map_err(refusal)?;
         let new_cluster = match request.into_inner().cluster {
             None => None,
             Some(expected) if expected != cluster.to_string() => {
