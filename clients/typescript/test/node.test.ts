@@ -186,10 +186,12 @@ test("a single node", async (t) => {
     await assert.rejects(plain.reconcile({ tokens: 1 }), isNotOpen);
     const brief = {
       ...model,
+      connection: `${name}-brief`,
       rateLimits: [{ requestCount: 10, windowSeconds: 0.05, dimension: "tokens" as const }],
     };
-    const late = await turnstile.acquire({ ...brief, connection: `${name}-brief` });
-    await new Promise((resolve) => setTimeout(resolve, 500));
+    const late = await turnstile.acquire(brief, { tokens: 10 });
+    // The next call must wait until the first one has left the window, whatever the margins are.
+    await turnstile.acquire(brief, { tokens: 10 });
     await assert.rejects(late.reconcile({ tokens: 1 }), isNotOpen);
   });
 
