@@ -6,8 +6,8 @@ rolling windows by arrival, without any tolerance.
 
 The short form shrinks the limits, in the emulators and the workers alike, and requires that each
 binding budget is renewed and spent after the kills. With ``TURNSTILE_TEST_LONG=1`` no figure
-changes, and 95 % of each binding budget must be used over the whole run. :func:`share_used` defines
-that share.
+changes, and each binding budget must be used nearly in full over the whole run. :func:`share_used`
+defines that share, and :func:`least_share` its bound.
 
 The long form takes one platform after another. The emulators share an interpreter, so during
 Drive's bursts they would notice other calls later than the guard of a short window allows for.
@@ -108,6 +108,16 @@ def share_used(meter: Rate, ended: float) -> float:
     windows = max(1, (ended - began) // rule.span)
     filled = meter.spent_between(began, began + windows * rule.span) / (windows * rule.count)
     return min(filled, meter.utilisation()) if is_renewed(meter) else filled
+
+
+def least_share(meter: Rate) -> float:
+    """The bound of :func:`share_used`.
+
+    A slot is reused one window after the response to its call, plus the small guard and a commit.
+    With the emulators' responses to a burst, that adds 30 to 50 ms, which only a window of a second
+    notices. The two failovers take a little over 1 % more.
+    """
+    return 0.92 if meter.rule.span <= 1 else 0.95
 
 
 def names_owned_by(cluster: Cluster, node: NodeProcess, platform: str) -> Iterator[str]:
@@ -219,7 +229,7 @@ def test_a_backlog_uses_the_binding_limit_and_is_never_refused(
     assert run.refusing_rules == set()
     if IS_LONG:
         assert all(map(was_full, run.meters))
-        assert used >= 0.95
+        assert used >= max(map(least_share, run.meters))
 
 
 @pytest.mark.parametrize("backlog", BACKLOGS, ids=str)
