@@ -119,11 +119,13 @@ fn compete(tenants: &[Drawn], bottleneck: Bottleneck) -> (Vec<(usize, u64)>, Vec
     };
     let (mut grants, mut began) = (Vec::new(), vec![usize::MAX; tenants.len()]);
     while grants.len() < 160 {
+        let mut came_during_a_charge = Vec::new();
         for (index, tenant) in tenants.iter().enumerate() {
             if began[index] == usize::MAX && (index == 0 || tenant.idle_for <= grants.len()) {
                 // The very first request is being charged before any other tenant has come, and
                 // the rest of the first window as soon as that one is granted.
                 began[index] = if grants.len() == 1 { TIGHT as usize } else { grants.len().max(1) };
+                came_during_a_charge.extend((!load.owner.is_settled()).then_some(index));
                 let count = if tenant.has_backlog { 2 * TIGHT } else { 1 };
                 (0..count).for_each(|_| send(&mut load, index));
             }
@@ -132,8 +134,38 @@ fn compete(tenants: &[Drawn], bottleneck: Bottleneck) -> (Vec<(usize, u64)>, Vec
             grants.push((index, cost));
             send(&mut load, index);
         }
+        // The calls of a charge in flight have had their turns before the newcomer came.
+        for index in came_during_a_charge {
+            began[index] = began[index].max(grants.len());
+        }
     }
     (grants, began)
+}
+
+fn assert_turns_are_fair(tenants: &[Drawn], bottleneck: Bottleneck) {
+    let (grants, began) = compete(tenants, bottleneck);
+    // Cost over weight, in twelfths, which all weights divide.
+    let turn = |index: usize, cost: u64| cost * 12 / u64::from(tenants[index].weight);
+    // A newcomer may have to wait for the longest turn of any tenant.
+    let longest = (0..tenants.len()).map(|it| turn(it, HIGHEST_COST)).max().unwrap();
+    // Requests that have passed a scope, or are being charged there, keep its room.
+    let has_own_scopes = tenants.iter().any(|it| it.has_own_scope);
+    let is_scoped = has_own_scopes || bottleneck == Bottleneck::SharedScope;
+    let decided = if is_scoped { TIGHT.into() } else { 0 };
+    for waiting in (0..tenants.len()).filter(|it| tenants[*it].has_backlog) {
+        for other in (0..tenants.len()).filter(|it| *it != waiting) {
+            let mut lead = 0_u64;
+            for (number, &(index, cost)) in grants.iter().enumerate().skip(began[waiting]) {
+                if index == other {
+                    lead += turn(other, cost);
+                } else if index == waiting {
+                    lead = lead.saturating_sub(turn(waiting, cost));
+                }
+                let bound = turn(other, HIGHEST_COST + decided) + longest;
+                assert!(lead <= bound, "{other} leads {waiting} at {number}: {grants:?}");
+            }
+        }
+    }
 }
 
 proptest! {
@@ -149,29 +181,7 @@ proptest! {
             Bottleneck::SharedScope,
         ]),
     ) {
-        let (grants, began) = compete(&tenants, bottleneck);
-        // Cost over weight, in twelfths, which all weights divide.
-        let turn = |index: usize, cost: u64| cost * 12 / u64::from(tenants[index].weight);
-        // A newcomer may have to wait for the longest turn of any tenant.
-        let longest = (0..tenants.len()).map(|it| turn(it, HIGHEST_COST)).max().unwrap();
-        // Requests that have passed a scope, or are being charged there, keep its room.
-        let has_own_scopes = tenants.iter().any(|it| it.has_own_scope);
-        let is_scoped = has_own_scopes || bottleneck == Bottleneck::SharedScope;
-        let decided = if is_scoped { TIGHT.into() } else { 0 };
-        for waiting in (0..tenants.len()).filter(|it| tenants[*it].has_backlog) {
-            for other in (0..tenants.len()).filter(|it| *it != waiting) {
-                let mut lead = 0_u64;
-                for (number, &(index, cost)) in grants.iter().enumerate().skip(began[waiting]) {
-                    if index == other {
-                        lead += turn(other, cost);
-                    } else if index == waiting {
-                        lead = lead.saturating_sub(turn(waiting, cost));
-                    }
-                    let bound = turn(other, HIGHEST_COST + decided) + longest;
-                    prop_assert!(lead <= bound, "{other} leads {waiting} at {number}: {grants:?}");
-                }
-            }
-        }
+        assert_turns_are_fair(&tenants, bottleneck);
     }
 
     #[test]
@@ -182,6 +192,20 @@ proptest! {
     ) {
         prop_assert!(costly_request_is_granted(&cheap, niceness, ms(commit_delay)));
     }
+}
+
+#[test]
+fn a_tenant_that_comes_during_a_charge_takes_turns_after_that_charge() {
+    let drawn = |weight, costs: &[u64], idle_for, has_backlog| Drawn {
+        weight,
+        costs: costs.to_vec(),
+        idle_for,
+        has_backlog,
+        has_own_scope: false,
+    };
+    let tenants =
+        [drawn(1, &[1, 3], 0, true), drawn(1, &[1, 1, 2], 73, true), drawn(3, &[1, 3], 8, false)];
+    assert_turns_are_fair(&tenants, Bottleneck::Connection);
 }
 
 /// Without a delay, stamps run nanoseconds ahead of the clock, and the ledger refuses the costly
