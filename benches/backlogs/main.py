@@ -60,6 +60,9 @@ def main() -> int:
 
 
 def _misses(result: Result) -> Iterator[str]:
+    # A stopping worker hands back hundreds of activities at once. Temporal's dev server, which
+    # shares the cores, then needs seconds to deliver any other task.
+    idle_bound = 5 if result.system.startswith("temporal") else 2
     bounds = [
         ("jobs lost", result.lost, 0),
         ("jobs unfinished at the cut-off", result.unfinished, 0),
@@ -77,7 +80,8 @@ def _misses(result: Result) -> Iterator[str]:
                 result.urgent_beyond_window_p99_seconds,
                 2,
             ),
-            ("seconds of jobs of idle connections", result.idle_p99_seconds, 2),
+            ("seconds of jobs of idle connections", result.idle_p99_seconds, idle_bound),
+            ("seconds of those outside the deploy", result.idle_outside_deploy_p99_seconds, 2),
         ]
     )
     return (f"{what}: {round(it, 3)}, above {bound}" for what, it, bound in bounds if it > bound)

@@ -23,6 +23,7 @@ class Record:
     seconds: float = 0
     """How long the run was watched."""
     enqueue_seconds: float | None = None
+    deploy_began: float | None = None
     stopped_worker: float | None = None
     worker_exited: float | None = None
     enqueued: dict[int, float] = field(default_factory=dict)
@@ -51,6 +52,13 @@ class Record:
             if kind == "failed":
                 self.failed.add(int(subject))
 
+    def waited_in_deploy(self, job: Job, wait: float) -> bool:
+        """Whether a wait overlaps the time from the new worker's start to the old worker's exit."""
+        if self.deploy_began is None:
+            return False
+        enqueued = self.enqueued[job.id]
+        return self.deploy_began < enqueued + wait and enqueued < (self.worker_exited or math.inf)
+
 
 @dataclass(frozen=True)
 class Result:
@@ -74,6 +82,7 @@ class Result:
     urgent_p99_seconds: float
     urgent_beyond_window_p99_seconds: float
     idle_p99_seconds: float
+    idle_outside_deploy_p99_seconds: float
     runs_per_job: float
     deliveries_per_job: float
     worker_megabytes: float
@@ -123,6 +132,7 @@ def evaluate(options: Options, record: Record) -> Result:
         for number, at in record.enqueued.items()
     ]
     urgent = [(job, wait) for job, wait in waits if job.kind == "urgent"]
+    idle = [(job, wait) for job, wait in waits if job.kind == "idle"]
     moments = {
         "enqueued": record.enqueue_seconds,
         "stopped_worker": record.stopped_worker,
@@ -144,7 +154,10 @@ def evaluate(options: Options, record: Record) -> Result:
         urgent_beyond_window_p99_seconds=_p99(
             max(0, wait - job.customer.turn_seconds) for job, wait in urgent
         ),
-        idle_p99_seconds=_p99(wait for job, wait in waits if job.kind == "idle"),
+        idle_p99_seconds=_p99(wait for _, wait in idle),
+        idle_outside_deploy_p99_seconds=_p99(
+            wait for job, wait in idle if not record.waited_in_deploy(job, wait)
+        ),
         runs_per_job=record.runs.total() / len(jobs),
         deliveries_per_job=record.deliveries.total() / len(jobs),
         worker_megabytes=record.worker_megabytes,

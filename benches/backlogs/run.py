@@ -136,6 +136,7 @@ class _Run:
 
     async def _deploy(self) -> None:
         await self._sleep_until(scenario.DEPLOY_AT * self._seconds)
+        self._record.deploy_began = self._now()
         await self._start_worker()
         old, record = self._workers[0], self._record
         self._serving.remove(old)
