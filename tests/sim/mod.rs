@@ -66,7 +66,7 @@ use story::Story;
 use crate::support::seeds::{env_number, on_all_cores, silently};
 
 /// How many seeds a test run covers by default. These must find the planted faults.
-const SEEDS: u64 = 210;
+const SEEDS: u64 = 300;
 
 /// For so many of them, it adds one with limits that follow.
 const SEEDS_PER_FOLLOWING: u64 = 15;
