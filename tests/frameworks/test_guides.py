@@ -107,7 +107,7 @@ def limits(node, connection):
         ("guard", "crm/acme", {"guardSeconds": 0.8}, 1),
         (
             "headroom",
-            "github/acme",
+            "github/importer",
             {"headroom": {"reserve": 100, "upToNiceness": 0, "pace": True}},
             4901,
         ),
