@@ -1,12 +1,14 @@
 //! Clients that disconnect, and servers and nodes that stop, while requests wait.
 
 use tokio::task::JoinSet;
+use tokio::time::Instant;
 use tonic::Code;
 use tonic_types::StatusExt;
 use turnstile::api::v1::session_request::Message;
+use turnstile::api::v1::session_response::Message as Reply;
 
 use super::relay::Relay;
-use super::support::{Client, HOUR, SECOND, Session, with_id};
+use super::support::{Client, HOUR, SECOND, Session, from_proto, to_proto, with_id};
 use crate::support::{
     Server, acquire, acquire_request, connect, short_or_long, soon, wait_for_waiters,
 };
@@ -85,6 +87,30 @@ async fn a_client_that_is_silently_cut_off_leaves_the_queue() {
     server.wait_for_waiters(1).await;
     let _cut = relay.cut();
     server.wait_for_waiters(0).await;
+    server.stop().await;
+}
+
+/// A stalled worker may find the grant in its socket, and start the call after the session's end.
+#[tokio::test]
+async fn a_grant_counts_from_its_latest_allowed_start_after_its_session_has_ended() {
+    let server = Server::start().await;
+    let mut client = server.client().await;
+    let mut request = acquire("late", 1, HOUR);
+    request.limits[0].delivery_bound = Some(to_proto(60 * SECOND));
+    let began = Instant::now();
+    let mut session = Session::open(&mut client).await;
+    session.send(Message::Acquire(with_id(1, request.clone()))).await;
+    drop(session.receive().await);
+    session.send(Message::Acquire(with_id(2, request.clone()))).await;
+    server.wait_for_waiters(1).await;
+    drop(session);
+    server.wait_for_waiters(0).await;
+
+    let mut session = Session::open(&mut client).await;
+    session.send(Message::TryAcquire(with_id(3, request))).await;
+    let (_, Reply::Throttled(throttled)) = session.receive().await else { panic!("no refusal") };
+    let free_after = began.elapsed() + from_proto(throttled.retry_after);
+    assert!(free_after >= HOUR + 60 * SECOND, "{free_after:?}");
     server.stop().await;
 }
 

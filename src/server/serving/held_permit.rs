@@ -2,7 +2,6 @@
 
 use std::future::poll_fn;
 use std::pin::pin;
-use std::task::Poll;
 use std::time::Duration;
 
 use crate::client::PermitRef;
@@ -12,6 +11,9 @@ use crate::engine::ticket::Ticket;
 use crate::router::RoutedGrant;
 
 /// A granted slot. Dropping it ends the request, and the slot stays used.
+///
+/// A drop reports nothing. A worker whose session has ended may still find its grant in the socket,
+/// and start the call at any time within the delivery bound.
 #[derive(Debug)]
 #[must_use = "dropping a permit uses up its slot"]
 pub(crate) struct HeldPermit {
@@ -89,7 +91,7 @@ impl HeldPermit {
     /// Runs a call, and reports its start and its duration. A busy process may write the request
     /// long after the start. `has_arrived` tells from the output whether the platform has answered.
     pub(crate) async fn run_timed<F: Future>(
-        mut self,
+        self,
         call: F,
         has_arrived: impl FnOnce(&F::Output) -> bool,
     ) -> F::Output {
@@ -97,14 +99,16 @@ impl HeldPermit {
         if within.is_zero() {
             return self.run(call).await;
         }
-        let (age, mut call) = (self.age(), pin!(call));
+        let mut call = pin!(call);
+        let mut running =
+            Running { age: self.age(), duration: CallReport::UNFINISHED, permit: self };
         let Ok(output) = clock::timeout(within, call.as_mut()).await else {
-            self.report(CallReport { age, duration: Some(CallReport::UNFINISHED) });
+            drop(running);
             return call.await;
         };
-        let took = self.age().saturating_sub(age);
-        let duration = if has_arrived(&output) { took } else { CallReport::UNFINISHED };
-        self.report(CallReport { age, duration: Some(duration) });
+        if has_arrived(&output) {
+            running.duration = running.permit.age().saturating_sub(running.age);
+        }
         output
     }
 
@@ -112,12 +116,19 @@ impl HeldPermit {
     /// first poll.
     async fn run<F: Future>(mut self, call: F) -> F::Output {
         let mut call = pin!(call);
-        let first = poll_fn(|context| Poll::Ready(call.as_mut().poll(context)));
-        if let Poll::Ready(output) = first.await {
-            return output;
+        let reporting = poll_fn(|context| {
+            let polled = call.as_mut().poll(context);
+            self.report_started();
+            polled
+        });
+        reporting.await
+    }
+
+    /// Reports that the call has started by now, unless there was an earlier report.
+    pub(crate) fn report_started(&mut self) {
+        if !self.routed.slot.is_reported() {
+            self.report(CallReport::started_at(self.age()));
         }
-        self.report(CallReport::started_at(self.age()));
-        call.await
     }
 
     /// Ends the request and returns its slot, because no call was started.
@@ -132,11 +143,17 @@ impl HeldPermit {
     }
 }
 
-/// A call whose start was not reported has started before this, if at all.
-impl Drop for HeldPermit {
+/// A call that this node makes itself. A call that is dropped before its end may still be in
+/// transit.
+struct Running {
+    permit: HeldPermit,
+    /// The age of the grant at the start.
+    age: Duration,
+    duration: Duration,
+}
+
+impl Drop for Running {
     fn drop(&mut self) {
-        if !self.routed.slot.is_reported() {
-            self.report(CallReport::started_at(self.age()));
-        }
+        self.permit.report(CallReport { age: self.age, duration: Some(self.duration) });
     }
 }

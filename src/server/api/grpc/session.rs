@@ -11,7 +11,8 @@
 //! Promises:
 //! - Each acquire gets one answer with its request id.
 //! - A rejected message is answered with its request id, and the stream continues.
-//! - When the stream is dropped, its waiting requests leave the queue.
+//! - When the stream is dropped, its waiting requests leave the queue. Its grants stay
+//!   unreported, because their calls may still start.
 //!
 //! Must not: spawn tasks, except for the end of a hold, which must outlive the stream. The task that
 //! writes the stream polls everything else. If the client stops reading, the server stops reading

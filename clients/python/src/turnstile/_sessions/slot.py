@@ -92,14 +92,16 @@ class SessionSlot:
         """Ends the request. The slot stays used."""
         held = self._held
         if held.started_age is None:
-            # The call has started by now at the latest. Without an age, the node assumes that it
-            # started at the delivery bound.
+            # The call has started by now at the latest. Without an age, the node assumes the same.
             age = self.grant.age_nanos()
             held.started_age = age if age < self.grant.delivery_nanos else None
         self._session.done(held)
 
     def hand_on(self) -> None:
         """Ends the request, whose call may still start within the delivery bound."""
+        if self._held.started_age is None and self.grant.delivery_nanos:
+            # Without an age, the node assumes that the call has started by now.
+            self._held.started_age = self.grant.delivery_nanos
         self._session.done(self._held)
 
     def postpone(self) -> Callable[[], bool]:

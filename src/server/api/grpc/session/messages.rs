@@ -80,8 +80,9 @@ pub(super) fn parse_report(
 
 /// Ends a request. Without a report, it has started before now.
 pub(super) fn end_permit(mut permit: HeldPermit, report: Option<CallReport>) {
-    if let Some(report) = report {
-        permit.report(report);
+    match report {
+        Some(report) => permit.report(report),
+        None => permit.report_started(),
     }
 }
 
