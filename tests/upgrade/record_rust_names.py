@@ -1,4 +1,4 @@
-"""Writes a Rust file that uses every public name of this source tree, from the JSON of rustdoc.
+"""Writes a Rust file that uses the new public names of this source tree, from the JSON of rustdoc.
 
 Run it once for a new release, at its commit:
 
@@ -8,6 +8,7 @@ Run it once for a new release, at its commit:
 Each line uses one name with its types, and ends with that name as a comment. The hidden modules
 `engine` and `cli` are left out, as are hidden members of types. So is each line that the release
 itself does not compile, such as one that sends a future to another thread; the script prints those.
+A line that the record of an earlier release has is not repeated.
 """
 
 from __future__ import annotations
@@ -18,16 +19,17 @@ import re
 import sys
 import tempfile
 from collections.abc import Iterator
-from itertools import filterfalse
+from itertools import filterfalse, takewhile
 from pathlib import Path
 from typing import Any
 
+from releases import RELEASES
 from rust_library import Library, cargo, flags_of_tests, name_of
 
 Json = Any
 
 HEADER = """\
-// Every public name of this release. Written by tests/upgrade/record_rust_names.py.
+// The public names that earlier records lack. Written by tests/upgrade/record_rust_names.py.
 #![allow(warnings)]
 use {std::mem::forget, turnstile as t};
 const fn any<T>() -> T { panic!() }
@@ -425,17 +427,28 @@ def documented() -> Crate:
     """Has rustdoc describe the libraries of the workspace."""
     os.environ["RUSTC_BOOTSTRAP"] = "1"
     os.environ["RUSTDOCFLAGS"] = "-Zunstable-options --output-format=json --document-hidden-items"
-    cargo("doc", "--lib", "--no-deps", *flags_of_tests())
     metadata = json.loads(cargo("metadata", "--no-deps", "--format-version=1"))
+    # RUSTC_BOOTSTRAP makes cargo compile the macros again, which would break the tests' library.
+    target = Path(metadata["target_directory"]) / "rust-names"
+    cargo("doc", "--lib", "--no-deps", f"--target-dir={target}", *flags_of_tests())
     # The name of the outer crate is the shortest.
     names = sorted(package["name"].replace("-", "_") for package in metadata["packages"])
-    folder = Path(metadata["target_directory"]) / "doc"
+    folder = target / "doc"
     return Crate(*(json.loads((folder / f"{name}.json").read_text()) for name in names))
+
+
+def recorded_before(commit: str) -> set[str]:
+    """The lines in the records of earlier releases, without the numbers of their functions."""
+    earlier = takewhile(lambda release: release.commit != commit, RELEASES)
+    lines = [line for release in earlier for line in release.listed("names.rs")]
+    return {re.sub(r"fn f\d+", "fn f", line, count=1) for line in lines}
 
 
 def write(crate: Crate, library: Library, file: Path) -> None:
     lines = HEADER.splitlines()
-    for number, (name, code) in enumerate(uses(crate)):
+    recorded = recorded_before(file.resolve().parent.name)
+    new = [(name, code) for name, code in uses(crate) if f"{code} // {name}" not in recorded]
+    for number, (name, code) in enumerate(new):
         lines.append(f"{code.replace('fn f', f'fn f{number}', 1)} // {name}")
     with tempfile.TemporaryDirectory() as folder:
         broken = library.broken_names(lines, Path(folder))

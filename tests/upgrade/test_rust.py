@@ -13,7 +13,7 @@ import pytest
 from harness import PATIENCE, ROOT, NodeProcess, environment
 
 from client_packages import PROGRAMS
-from releases import FORMER, TODAY, Release, each_release, newest_or_long
+from releases import FORMER, RELEASES, TODAY, Release, each_release, newest_or_long
 from rust_library import Library, enabled, features_of, name_of
 
 # In one process, cargo is asked only once for each library.
@@ -92,11 +92,11 @@ def test_the_default_features_have_the_names_of_a_node(release, default_library,
 )
 def test_each_small_build_has_the_names_that_it_had(features, tmp_path):
     flags = ("--no-default-features", f"--features={features}")
-    former, today = (
-        Library.checked(*flags, source=source).broken_names(names(FORMER), tmp_path)
-        for source in (FORMER.source, ROOT)
-    )
-    assert {name: error for name, error in today.items() if name not in former} == {}
+    libraries = [Library.checked(*flags, source=source) for source in (FORMER.source, ROOT)]
+    # The newest release has the names of all records, because its own has only the new ones.
+    for release in RELEASES:
+        former, today = (library.broken_names(names(release), tmp_path) for library in libraries)
+        assert {name: error for name, error in today.items() if name not in former} == {}
 
 
 @each_release

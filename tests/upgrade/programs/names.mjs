@@ -1,6 +1,7 @@
 /**
- * Prints the public surface of a built package as JSON: `node names.mjs ABSOLUTE_PATH`. A release
- * keeps the output as `typescript_names.json`.
+ * Prints the public surface of a built package as JSON: `node names.mjs ABSOLUTE_PATH [RECORD…]`.
+ * A release keeps the output as `typescript_names.json`. Pass those files of the earlier releases
+ * as records, to leave out what they already have.
  *
  * `offers` lists what a program can rely on. `demands` lists, by type, the members that a program
  * must supply if it creates a value of an interface, or extends an abstract class.
@@ -8,11 +9,12 @@
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 
 const ts = createRequire(new URL("../../../clients/typescript/", import.meta.url))("typescript");
 const { ModifierFlags, SymbolFlags, TypeFlags } = ts;
 
-const folder = process.argv[2];
+const [folder, ...records] = process.argv.slice(2);
 const { exports } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
 const entries = Object.entries(exports).filter(([, entry]) => entry.types !== undefined);
 const fileOf = (entry) => join(folder, entry.types);
@@ -73,6 +75,14 @@ for (const [path, entry] of entries) {
       addUses(name, type);
       if (!type.isUnion()) addMembers(name, type, !(symbol.flags & SymbolFlags.Class));
     }
+  }
+}
+
+for (const record of records) {
+  const earlier = JSON.parse(readFileSync(record, "utf8"));
+  for (const offer of earlier.offers) offers.delete(offer);
+  for (const [owner, members] of Object.entries(earlier.demands)) {
+    if (isDeepStrictEqual(demands[owner], members)) Reflect.deleteProperty(demands, owner);
   }
 }
 console.log(JSON.stringify({ offers: [...offers], demands }, null, 1));
