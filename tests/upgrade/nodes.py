@@ -134,3 +134,9 @@ class Processes(ExitStack):
         self.callback(node.end)
         node.spawn()
         return node
+
+
+def newest_level(program: Path) -> int:
+    """The highest level of the ledger that a binary knows."""
+    with Processes() as processes:
+        return int(processes.node(program, "--memory").ready().cluster()["newestLevel"])

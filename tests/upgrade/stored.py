@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import gzip
 import json
 import tarfile
 import time
+import zlib
 from functools import cache
+from pathlib import Path
 from typing import Any
 
 from harness import free_addresses, wait_until
@@ -22,6 +25,20 @@ def expectations(release: Release) -> Any:
 def avoid_end_of_period() -> None:
     """An imported quota counts in the period of its import. Periods end at full and half hours."""
     wait_until(lambda: time.time() % 1800 < 1800 - 20, what="the next half hour")
+
+
+def as_if_saved_now(checkpoint: Path, folder: Path) -> Path:
+    """Writes a checkpoint into ``folder``, with a date at which its charges have not aged.
+
+    Only the first gzip member, which is the header, is replaced. The snapshot is in the extra
+    fields of the next members, so unpacking the whole file would drop it.
+    """
+    first_member = zlib.decompressobj(wbits=16 + zlib.MAX_WBITS)
+    header = json.loads(first_member.decompress(checkpoint.read_bytes()))
+    header["turnstileExport"]["checkpoint"]["savedAtMillis"] = int(time.time() * 1000)
+    copy = folder / checkpoint.name
+    copy.write_bytes(gzip.compress(f"{json.dumps(header)}\n".encode()) + first_member.unused_data)
+    return copy
 
 
 class Stored:

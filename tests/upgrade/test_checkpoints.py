@@ -5,16 +5,15 @@ from __future__ import annotations
 import gzip
 import json
 import shutil
-import time
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from fleet import DAILY
-from nodes import Node, Processes, run, version_of
+from nodes import Node, Processes, newest_level, run, version_of
 from releases import FORMER, TODAY, WITH_CHECKPOINTS, Release, newest_or_long
-from stored import avoid_end_of_period, expectations, verify
+from stored import as_if_saved_now, avoid_end_of_period, expectations, verify
 
 # A node refuses a try that it could not decide within a second.
 pytestmark = pytest.mark.fixed_deadlines
@@ -24,6 +23,9 @@ each_checkpoint = pytest.mark.parametrize(
     [(it, name) for it in WITH_CHECKPOINTS for name in expectations(it)["checkpoints"]],
     ids=str,
 )
+
+# Only a checkpoint's snapshot records that a command has removed an entry of the settings file.
+REMOVALS = {"declared: a deleted limit stays deleted", "declared: a resumed pause stays resumed"}
 
 
 def start(processes: Processes, program: Path, *flags: object) -> Node:
@@ -40,16 +42,6 @@ def restore(processes: Processes, program: Path, release: Release, file: Path) -
 def import_into(node: Node, program: Path, file: Path) -> None:
     imported = run(program, "import", file, "--node", node.address)
     assert imported.returncode == 0, imported.stderr
-
-
-def as_if_saved_now(checkpoint: Path, folder: Path) -> Path:
-    """A copy of a checkpoint whose charges have not aged."""
-    first, entries = gzip.decompress(checkpoint.read_bytes()).split(b"\n", 1)
-    header = json.loads(first)
-    header["turnstileExport"]["checkpoint"]["savedAtMillis"] = int(time.time() * 1000)
-    copy = folder / checkpoint.name
-    copy.write_bytes(gzip.compress(f"{json.dumps(header)}\n".encode()) + gzip.compress(entries))
-    return copy
 
 
 def never_expires(check: Any) -> bool:
@@ -69,12 +61,15 @@ def test_a_checkpoint_opens_whole(
     release: Release, name: str, way: str, processes: Processes, tmp_path: Path
 ) -> None:
     avoid_end_of_period()
+    checks = expectations(release)["checkpoints"][name]
     if way == "imported":
         node = start(processes, TODAY)
         import_into(node, TODAY, release.stored / name)
     else:
         node = restore(processes, TODAY, release, as_if_saved_now(release.stored / name, tmp_path))
-    for check in expectations(release)["checkpoints"][name]:
+        # A checkpoint with a snapshot also restores permits, holds and tickets.
+        checks = expectations(release).get("restores", {}).get(name, checks)
+    for check in checks:
         verify(node, check)
 
 
@@ -112,7 +107,11 @@ def test_a_rollback_keeps_everything_and_grants_no_quota_again(
         import_into(previous, release.program, tmp_path / "export.jsonl")
 
     assert grants(previous) == 0, previous.output
-    for check in expectations(release)["checkpoints"][name]:
+    checks = expectations(release)["checkpoints"][name]
+    if way == "checkpoint" and newest_level(release.program) < newest_level(TODAY):
+        # The release cannot read today's snapshot, and uses only the export.
+        checks = [check for check in checks if check["what"] not in REMOVALS]
+    for check in checks:
         verify(previous, check)
     if way == "checkpoint":
         previous.stop()

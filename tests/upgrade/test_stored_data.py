@@ -13,7 +13,7 @@ import pytest
 from harness import wait_until
 
 from fleet import may_starve, save_snapshots
-from nodes import Processes, files_in, run, version_of
+from nodes import Processes, files_in, newest_level, run, version_of
 from releases import FORMAT_3, FORMER, LEVEL_1, RELEASES, TODAY, each_release
 from stored import Stored, avoid_end_of_period, expectations, verify
 
@@ -102,8 +102,12 @@ def test_a_directory_of_the_newest_release_stays_whole_at_todays_level(
         assert node.request("DELETE", "/v1/upstreams/long")[0] in {200, 204}
         node.stop()
     with Processes() as processes:
-        if rolls_back:
+        if rolls_back and newest_level(FORMER.program) < newest_level(TODAY):
             assert "start that release" in refusal(stored, processes, FORMER.program)
+        elif rolls_back:
+            [node] = stored.start(processes, FORMER.program)
+            stored.verify([node])
+            node.stop()
         nodes = stored.start(processes)
         stored.verify(nodes)
         stored.verify(nodes, "changes")
