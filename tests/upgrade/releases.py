@@ -56,8 +56,8 @@ class Release:
         return Path(subprocess.check_output(command, text=True).strip())
 
 
-# Oldest first.
-RELEASES = (Release("ed96f4a"), Release("758cafa"), Release("1dad690"), Release("6b3807a"))
+# Oldest first. .ci/stages.mk reads the newest commit from this line.
+RELEASES = tuple(map(Release, ("ed96f4a", "758cafa", "1dad690", "6b3807a", "82377ef")))
 
 # The newest release. The short form compiles only its program.
 FORMER = RELEASES[-1]
@@ -76,6 +76,9 @@ WITH_HOLDS = RELEASES[2:]
 
 # The releases that save and restore checkpoints.
 WITH_CHECKPOINTS = RELEASES[3:]
+
+# The releases whose job integrations behaved as today's do with `defer_eagerly`.
+DEFERRING_EAGERLY = RELEASES[:4]
 
 # The releases whose nodes form one cluster with today's.
 JOINING = RELEASES[1:]

@@ -5,7 +5,8 @@ A release lists the exceptions in ``client_tests_left_out.txt``, as ``LANGUAGE F
 would hang. Many of the other tests bound real time, so each has three attempts, and the short form
 runs only files in which a stall rarely matters.
 
-The tests of jobs watch when a job is deferred, so they run with the option that restores that.
+The tests run with the clients' default options. Only the tests of releases up to 0.3.0, which watch
+when a job is deferred, run with the option that restores the behaviour of those releases.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ from client_packages import (
     typescript_package,
     typescript_project,
 )
-from releases import ATTEMPTS, FORMER, RELEASES, Release
+from releases import ATTEMPTS, DEFERRING_EAGERLY, FORMER, RELEASES, Release
 
 Failures = dict[str, str]
 """The output of each test that has failed, by ``FILE::TEST``."""
@@ -47,6 +48,7 @@ SHORT_PYTHON = (
     "test_testing.py",
     "test_testing_budgets.py",
     "test_testing_holds.py",
+    "test_wrap.py",
 )
 SHORT_TYPESCRIPT = (
     "test/deprecated.test.ts",
@@ -103,9 +105,11 @@ def assert_pass(
     pytest.fail("\n\n".join(f"{language} {name}\n{failures[name]}" for name in pending), False)
 
 
-def deferring_eagerly(folder: Path, copy: Path, default: str, eager: str) -> Path:
-    """Copies a client, and changes the default of the option in both of its integrations."""
+def copy_for(release: Release, folder: Path, copy: Path, default: str, eager: str) -> Path:
+    """Copies today's client. If the release deferred eagerly, both integrations of the copy do."""
     shutil.copytree(folder, copy, ignore=shutil.ignore_patterns("__pycache__"))
+    if release not in DEFERRING_EAGERLY:
+        return copy
     files = [it for it in copy.rglob("*.*") if it.is_file() and default.encode() in it.read_bytes()]
     assert len(files) >= 2
     for file in files:
@@ -126,7 +130,7 @@ def test_the_python_tests_of_a_release_pass(
     release: Release, selection: tuple[str, ...], variables: dict[str, str], tmp_path: Path
 ) -> None:
     defaults = "defer_eagerly: bool = False", "defer_eagerly: bool = True"
-    package = deferring_eagerly(python_package(), tmp_path / "src", *defaults)
+    package = copy_for(release, python_package(), tmp_path / "src", *defaults)
     tests = release.source / "clients/python/tests"
     flags = ["-q", "-rfE", "--tb=short", "-pno:cacheprovider", "--continue-on-collection-errors"]
     # The releases turn warnings into errors, but a deprecated name still works.
@@ -167,11 +171,11 @@ def compile_with_todays_package(release: Release, folder: Path) -> Path:
     # The tests import the package by the path of its source.
     (project / "build").mkdir()
     defaults = "deferEagerly = false", "deferEagerly = true"
-    eager = deferring_eagerly(package / "dist", folder / "eager/dist", *defaults)
+    copy = copy_for(release, package / "dist", folder / "copy/dist", *defaults)
     for name in ("node_modules", "package.json"):
-        eager.with_name(name).symlink_to(package / name)
+        copy.with_name(name).symlink_to(package / name)
     (project / "src").symlink_to(package / "dist")
-    (project / "build/src").symlink_to(eager)
+    (project / "build/src").symlink_to(copy)
     settings = json.dumps({"extends": "./tsconfig.json", "include": list(parts)})
     (project / "all.json").write_text(settings)
     ran = attempt("tsc", "-p", "all.json", "--declaration", "false", cwd=project)
@@ -193,17 +197,21 @@ def test_the_typescript_tests_and_examples_of_a_release_compile_and_pass(
     if bundler.exists() and selection != SHORT_TYPESCRIPT:
         assert attempt("node", bundler, cwd=project).returncode == 0
 
-    # The tests move the client's time by mocks of the global clocks.
+    # The tests move the client's time by mocks of the global clocks. From 0.4.0 on, they import
+    # the module that allows this themselves.
     clock = project / "build/test/support/mockable_clock.js"
-    source = (ROOT / "clients/typescript/test/support/mockable_clock.ts").read_text()
-    clock.write_text(source.replace(" as const", ""))
+    preloads: tuple[str, ...] = ()
+    if not clock.exists():
+        source = (ROOT / "clients/typescript/test/support/mockable_clock.ts").read_text()
+        clock.write_text(source.replace(" as const", ""))
+        preloads = (f"--import={clock}",)
 
     def failures_of(file: str) -> Failures:
         built = (project / "build" / file).with_suffix(".js")
         built.write_text(without_left_out(release, file, built.read_text()))
         node = ("node", "--disable-warning=TurnstileWarning", "--test-reporter=tap")
         # A test that fails may leave a worker running.
-        node += (f"--import={clock}", "--test-force-exit")
+        node += (*preloads, "--test-force-exit")
         ran = attempt("timeout", "--kill-after=10", "10m", *node, built, cwd=project, **variables)
         print(ran.stdout, ran.stderr)
         found = re.findall(r"^ *not ok \d+ - ([^\n]*)\n(.*?)^ *\.\.\.$", ran.stdout, re.M | re.S)
