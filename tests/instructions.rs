@@ -150,7 +150,7 @@ fn resume(times: u64) {
     for number in 0..10_000 {
         throttle.acquire(now, acquire(number), config, &mut sequence, &mut effects);
     }
-    throttle.poll(now, Duration::ZERO, &mut sequence, &mut effects, |(), _| false);
+    throttle.poll(now, Duration::ZERO, &mut sequence, &mut effects, &SilentWorkers);
     for number in 0..times {
         throttle.acquire(now, acquire(number), config, &mut sequence, &mut effects);
     }
@@ -207,7 +207,8 @@ fn propose(number: u64) -> LedgerCommand {
         most,
         class: Default::default(),
     });
-    let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand };
+    let action =
+        Action::Slots { returns: Vec::new(), starts: Vec::new(), reports: Vec::new(), demand };
     let proposals = vec![Proposal { epoch: Epoch(JOINED_AT), key, action }];
     let number = BatchNumber(NonZeroU64::new(number).unwrap());
     LedgerCommand::Propose(Batch { owner: owner(), number, proposals, unanswered: 0 })
@@ -272,4 +273,16 @@ fn main() -> ExitCode {
         println!("{:<23}{verdict}", case.name);
     }
     exit
+}
+
+struct SilentWorkers;
+
+impl engine::throttle::Workers<()> for SilentWorkers {
+    fn is_present(&self, (): &(), _: Duration) -> bool {
+        false
+    }
+
+    fn lateness(&self, (): &()) -> Duration {
+        Duration::ZERO
+    }
 }

@@ -9,7 +9,9 @@ use turnstile_engine::ledger::{Action, Verdict};
 use turnstile_engine::limiter::Limiter;
 use turnstile_engine::rate::{Limits, Niceness, RateLimit};
 use turnstile_engine::terms::{JobCall, Terms};
-use turnstile_engine::throttle::{Acquire, Effect, Now, Patience, Throttle, ThrottleConfig};
+use turnstile_engine::throttle::{
+    Acquire, Effect, Now, Patience, PromptWorkers, Throttle, ThrottleConfig,
+};
 use turnstile_engine::time::{LedgerTime, Timestamp};
 
 const BOUNDS: ThrottleConfig = ThrottleConfig { max_waiters: 1_000_000, strict_limits: false };
@@ -86,13 +88,20 @@ impl Rig {
             Duration::ZERO,
             &mut self.sequence,
             &mut self.effects,
-            |_, _| true,
+            &PromptWorkers,
         );
         let Some(Action::Slots { demand: Some(demand), .. }) = &action else {
             unreachable!("there is a free slot: {action:?}")
         };
         let verdict = Verdict::Charged { stamp: now.ledger, cost: demand.least };
-        self.throttle.verdict(now, &verdict, &mut self.sequence, &mut self.effects, |_, _| true);
+        self.throttle.verdict(
+            now,
+            Duration::ZERO,
+            &verdict,
+            &mut self.sequence,
+            &mut self.effects,
+            &PromptWorkers,
+        );
         black_box(&self.effects);
         self.effects.clear();
     }

@@ -80,7 +80,8 @@ impl Replica {
             most: Cost::ONE,
             class: Default::default(),
         });
-        let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand };
+        let action =
+            Action::Slots { returns: Vec::new(), starts: Vec::new(), reports: Vec::new(), demand };
         let epoch = self.ledger.ring().epoch();
         for first in keys.step_by(PER_ENTRY as usize) {
             let proposals = (first..first + PER_ENTRY).map(|number| {

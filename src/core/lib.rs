@@ -16,6 +16,8 @@ pub mod admin;
 #[doc(hidden)]
 pub mod checkpoint;
 #[cfg(any(feature = "client", feature = "node"))]
+mod claims;
+#[cfg(any(feature = "client", feature = "node"))]
 pub mod client;
 #[cfg(any(feature = "client", feature = "tls"))]
 #[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "each feature uses a part"))]

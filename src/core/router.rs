@@ -23,6 +23,7 @@ mod route;
 mod route_error;
 #[cfg(test)]
 mod tests;
+mod workers;
 
 use std::time::Duration;
 
@@ -33,16 +34,17 @@ use tokio::sync::watch;
 use tokio::task::coop;
 
 use self::metrics::RouterMetrics;
-use self::pending_acquire::{Target, granted_slot};
+use self::pending_acquire::{Outcome, Target};
 pub(crate) use self::route::Route;
 pub(crate) use self::route_error::RouteError;
 use self::route_error::stopped_error;
+pub use self::workers::Caller;
+use self::workers::{Sender, Workers};
 use crate::clock::{self, Clock};
 pub(crate) use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::attempts::Attempts;
 use crate::engine::throttle::{Patience, Refusal};
 use crate::engine::time::Timestamp;
-use crate::events;
 use crate::opaque::OpaqueArc;
 use crate::owner::{Admission, Admitted, GrantedSlot, OwnersHandle};
 use crate::peers::BetweenClusters;
@@ -66,6 +68,7 @@ pub struct Router {
     admission: Admission,
     runtime: Handle,
     metrics: RouterMetrics,
+    workers: Workers,
 }
 
 /// A granted slot and its admission ticket.
@@ -89,8 +92,10 @@ impl Router {
         let mut reason = stopped.clone();
         // The channel may also close without a reason.
         let until_stopped = async move { drop(reason.wait_for(Option::is_some).await) };
+        let routes = watch::Sender::new(OpaqueArc::new(route));
         Self {
-            routes: watch::Sender::new(OpaqueArc::new(route)),
+            workers: Workers::new(routes.subscribe(), clock, runtime.clone()),
+            routes,
             stopped,
             // A task without cooperative budget would wake all others that share the wait.
             until_stopped: coop::unconstrained(until_stopped).boxed().shared(),
@@ -137,6 +142,18 @@ impl Router {
         &'a self,
         request: &'a AcquireRequest,
     ) -> impl Future<Output = Result<RoutedGrant, RouteError>> + Send + 'a {
+        self.acquire_for(request, Caller::Unwatched)
+    }
+
+    /// As [`Router::acquire`], for a caller that may be late.
+    ///
+    /// # Errors
+    /// As for [`Router::acquire`].
+    pub fn acquire_for<'a>(
+        &'a self,
+        request: &'a AcquireRequest,
+        caller: Caller<'a>,
+    ) -> impl Future<Output = Result<RoutedGrant, RouteError>> + Send + 'a {
         // Without `unconstrained`, an acquire could be overtaken by a later one when its task has
         // used up its cooperative budget. It never completes at its first poll, so other tasks
         // still get their turn.
@@ -146,7 +163,7 @@ impl Router {
             let answer = tokio::select! {
                 // Prefer the owner's answer, even if it arrives late.
                 biased;
-                answer = self.acquire_from_owner(request, Attempts::new(request, now)) => answer,
+                answer = self.acquire_from_owner(request, Sender::new(caller), Attempts::new(request, now)) => answer,
                 // Normally the owner refuses waiters when their patience ends. This branch is for
                 // an owner that cannot answer.
                 Some(()) = self.timer(Attempts::end_of(request, now)) => {
@@ -194,6 +211,7 @@ impl Router {
     fn acquire_from_owner<'a>(
         &'a self,
         request: &'a AcquireRequest,
+        mut sender: Sender<'a>,
         mut attempts: Attempts,
     ) -> impl Future<Output = Result<RoutedGrant, RouteError>> + Send + 'a {
         async move {
@@ -207,35 +225,29 @@ impl Router {
                 None => Box::pin(self.await_owner(&mut route, &request.key)).await,
             });
             loop {
-                let mut pending =
-                    self.enqueue(&route, request, target, attempts.next(request), ticket);
-                let reply = pending.reply().await;
-                ticket = pending
-                    .take_ticket()
-                    .ok_or_else(|| stopped_error("its admission ticket was released"))?;
-                let granted = granted_slot(reply).map_err(|error| error.of(request))?;
-                let slot = match granted {
-                    Ok(slot) => slot,
-                    // Boxed, like all rare cases, to keep the future of a waiting request small.
-                    Err(unanswered) => {
-                        let (key, former) = (&request.key, pending.into_owner());
-                        let next = self.next_owner(&mut route, key, former, unanswered);
-                        target = Target::Owner(Box::pin(next).await);
+                let outcome = {
+                    let message = attempts.next(request);
+                    let mut pending =
+                        self.enqueue(&route, request, &sender, target, message, ticket);
+                    let claimed = pending.reply().await;
+                    ticket = pending
+                        .take_ticket()
+                        .ok_or_else(|| stopped_error("its admission ticket was released"))?;
+                    self.outcome(pending, claimed, &mut sender)?
+                };
+                let detour = match outcome {
+                    Outcome::Granted(slot, now) => {
+                        let waited = now.saturating_since(attempts.began_at());
+                        return Ok(RoutedGrant { slot, ticket, waited });
+                    }
+                    Outcome::Again(slot, former) => {
+                        target = Target::Again(slot, former);
                         continue;
                     }
+                    // Boxed, like all rare cases, to keep the future of a waiting request small.
+                    Outcome::Detour(it) => Box::pin(self.take_detour(&mut route, &request.key, it)),
                 };
-                let now = self.clock.now();
-                if !slot.grant().is_expired(now) {
-                    let waited = now.saturating_since(attempts.began_at());
-                    return Ok(RoutedGrant { slot, ticket, waited });
-                }
-                events::debug!(
-                    key = %request.key,
-                    grant_number = slot.grant().grant_number.get(),
-                    "a grant arrived after its delivery bound; the request is queued again"
-                );
-                self.metrics.count_stale_grant();
-                target = Target::Again(slot, pending.into_owner());
+                target = detour.await;
             }
         }
     }

@@ -355,7 +355,8 @@ impl RateLimit {
     /// How late a grant may reach its worker. The default is 5 % of the window, from 100 ms to 5 s.
     ///
     /// A slot counts from the latest start until the actual start of the call is reported. So a
-    /// long bound costs nothing if calls start promptly. Late grants widen the default.
+    /// long bound costs nothing if calls start promptly. A worker that is usually late gets a wider
+    /// default.
     #[must_use]
     pub fn delivery_bound(&self) -> Duration {
         self.configured_delivery_bound().unwrap_or_else(|| {
@@ -429,13 +430,22 @@ impl RateLimit {
         self.configured_guard().unwrap_or_else(generous)
     }
 
-    /// The most that the guard of a delayed call grows to. The default is half of the window,
-    /// because a report must reach the ledger while its slot still counts.
+    /// The guard of a call that is delayed or not reported. The default is half of the window, and
+    /// at most 30 s.
     #[doc(hidden)]
     #[must_use]
     pub fn delayed_guard(&self) -> Duration {
         let default = || (self.window() / 2).min(LONGEST_DELAY).max(self.default_guard());
         self.configured_guard().unwrap_or_else(default)
+    }
+
+    /// By how much a call without a report counts for longer than [`RateLimit::guard`].
+    #[inline]
+    pub(super) fn unreported_guard(&self) -> Duration {
+        if Fault::MarginIgnored.is_planted() {
+            return Duration::ZERO;
+        }
+        self.delayed_guard().saturating_sub(self.guard())
     }
 
     /// The time in which a bucket is refilled. For a sliding window, its length.

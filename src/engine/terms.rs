@@ -49,8 +49,14 @@ impl Terms {
     /// the router and the owner derive the rate of the router's heartbeats from this bound.
     #[must_use]
     pub fn stated_delivery_bound(&self) -> Duration {
-        let of_scopes = Scoping::scopes_of(self.scoping.as_ref()).iter().flat_map(Scope::limits);
-        let bounds = self.limits.iter().chain(of_scopes).map(RateLimit::delivery_bound);
-        bounds.filter(|bound| !bound.is_zero()).min().unwrap_or(UNSTATED_DELIVERY)
+        stated_delivery_bound(&self.limits, self.scoping.as_ref())
     }
+}
+
+/// [`Terms::stated_delivery_bound`] of a request with these limits and scopes.
+#[must_use]
+pub fn stated_delivery_bound(limits: &Limits, scoping: Option<&Scoping>) -> Duration {
+    let of_scopes = Scoping::scopes_of(scoping).iter().flat_map(Scope::limits);
+    let bounds = limits.iter().chain(of_scopes).map(RateLimit::delivery_bound);
+    bounds.filter(|bound| !bound.is_zero()).min().unwrap_or(UNSTATED_DELIVERY)
 }

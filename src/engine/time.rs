@@ -105,12 +105,14 @@ pub fn nanos_of(span: Duration) -> u64 {
     derive(serde::Serialize, serde::Deserialize),
     serde(from = "Duration", into = "Duration")
 )]
-pub(crate) struct Nanos {
+pub struct Nanos {
     plus_one: NonZeroU64,
 }
 
 impl Nanos {
-    pub(crate) const fn get(self) -> Duration {
+    /// The span.
+    #[must_use]
+    pub const fn get(self) -> Duration {
         Duration::from_nanos(self.plus_one.get() - 1)
     }
 }

@@ -20,6 +20,7 @@ mod rust_holds;
 mod rust_nesting;
 mod rust_same_result;
 mod rust_scopes;
+mod rust_unpolled;
 mod scopes;
 mod scripted_node;
 mod session;

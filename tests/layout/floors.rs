@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 /// The top modules of each floor, lowest first.
 const FLOORS: [&str; 8] = [
     "engine",
-    "checkpoint clock config consensus discovery events header_values kubernetes listener opaque \
-     readings refusal security spelling stop_reason telemetry wire",
+    "checkpoint claims clock config consensus discovery events header_values kubernetes listener \
+     opaque readings refusal security spelling stop_reason telemetry wire",
     "admin drain owner peers router",
     "adaptors client deprecated local",
     "node",

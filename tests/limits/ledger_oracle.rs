@@ -228,7 +228,7 @@ impl Oracle {
                     continue;
                 }
                 Action::Lease(_) => panic!("no client shares a connection here"),
-                Action::Slots { returns, starts, demand } => {
+                Action::Slots { returns, starts, demand, .. } => {
                     returns.iter().for_each(|returned| connection.give_back(batch.owner, returned));
                     starts.iter().for_each(|start| connection.start(start));
                     if let Some(demand) = demand {

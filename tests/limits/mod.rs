@@ -18,6 +18,7 @@ mod progress;
 mod queue;
 mod scoped_oracle;
 mod scopes;
+mod split_charges;
 mod state;
 mod tries;
 mod window;

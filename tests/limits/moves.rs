@@ -3,7 +3,7 @@
 use std::num::NonZeroU64;
 use std::time::Duration;
 
-use turnstile_engine::grant::{CallReport, Incarnation, NodeId};
+use turnstile_engine::grant::{Incarnation, NodeId};
 use turnstile_engine::ledger::{Action, Adjustment, Batch, BatchNumber, Command, Proposal};
 use turnstile_engine::rate::{Limits, RateLimit};
 use turnstile_engine::scope::{Scope, Scoping};
@@ -19,30 +19,32 @@ const fn ms(millis: u64) -> Duration {
 fn adjust_at_next_owner(owner: &mut Owner) {
     let epoch = owner.replica.ledger.ring().epoch();
     let ends = owner.ended_holds.drain(..).map(|(key, id)| (key, Adjustment::EndHold(id)));
-    let all = ends.chain(owner.passed_reports.drain(..));
     let proposals =
-        all.map(|(key, it)| Proposal { epoch, key, action: Action::Adjust(it) }).collect();
+        ends.map(|(key, it)| Proposal { epoch, key, action: Action::Adjust(it) }).collect();
     let next_owner = Incarnation { node: NodeId::new(2), run: NonZeroU64::MIN };
     let number = BatchNumber(NonZeroU64::MIN);
     owner.apply(Command::Propose(Batch { owner: next_owner, number, proposals, unanswered: 0 }));
 }
 
-/// For how long the connection and a scope count a call, if the connection moves after 0.3 s.
-/// `duration` is `None` for a call that is still running then.
+/// For how long the connection and a scope count a call, if the connection moves after 0.6 s.
+/// `duration` is `None` for a call that is still running then. Otherwise it is reported after 0.3 s.
 fn counted_for(window: Duration, duration: Option<Duration>, has_scope: bool) -> Vec<Duration> {
     let limits = Limits::from(RateLimit::new(1, window).unwrap());
     let scope = Scope::new("mailbox", limits.iter().copied()).unwrap();
     let scoping = Scoping::new(vec![scope], None).unwrap().filter(|_| has_scope);
     let mut owner = Owner::new();
-    let (key, moves_at) = (owner.key.clone(), owner.now + ms(300));
+    let key = owner.key.clone();
+    let moves_at = owner.now + ms(600);
     owner.acquire(request(0, &limits, scoping.clone()));
-    while owner.step(moves_at) {}
+    while owner.step(moves_at.saturating_sub(ms(300))) {}
     let grant = owner.answers.remove(0).1.unwrap();
     if duration.is_some() {
         let (key, charge, grant_number) = (key.clone(), grant.charge, grant.grant_number);
         let call = StartedCall { key, charge, grant_number, age: ms(1), duration };
         owner.shard.started(owner.now, &[call]);
+        owner.perform_effects();
     }
+    while owner.step(moves_at) {}
     owner.leave_ring();
     while owner.step(moves_at) {}
 
@@ -61,13 +63,11 @@ fn a_slow_call_counts_until_it_has_returned() {
 }
 
 #[test]
-fn a_running_call_counts_as_if_it_were_cancelled() {
+fn a_running_call_counts_for_its_delivery_bound_and_its_longest_guard() {
     for has_scope in [false, true] {
-        for (window, steady_guard) in [(ms(1_200), ms(200)), (ms(60_000), ms(1_000))] {
-            let delivery = RateLimit::new(1, window).unwrap().delivery_bound();
-            let least = window + ms(300) + steady_guard;
+        for (window, margins) in [(ms(1_200), ms(100 + 600)), (ms(60_000), ms(3_000 + 30_000))] {
             for counted in counted_for(window, None, has_scope) {
-                assert!((least..least + delivery * 2).contains(&counted), "{counted:?}");
+                assert_eq!(counted, window + margins);
             }
         }
     }
@@ -97,12 +97,4 @@ fn an_unused_concurrency_slot_is_freed_once_although_the_verdict_is_lost() {
     for account in key.accounts(scoping.as_ref()) {
         assert_eq!(ledger.limiter(&account).unwrap().held(ledger.now()), 2, "{account}");
     }
-}
-
-#[test]
-fn a_report_of_the_previous_owner_frees_no_slot_earlier() {
-    let limit = RateLimit::new(1, ms(60_000)).unwrap();
-    // The call has failed, so its guard ends long before the delivery bound.
-    let counted = counted_for(limit.window(), Some(CallReport::UNFINISHED), false);
-    assert_eq!(counted, [limit.window() + limit.delivery_bound() + limit.guard()]);
 }

@@ -192,8 +192,15 @@ impl World {
                     self.charged = self.charged + cost;
                 }
                 let now = self.clocks();
-                let is_present = |reply: &usize, _| !self.silent.contains(reply);
-                self.throttle.verdict(now, &verdict, &mut self.sequence, &mut effects, is_present);
+                let workers = Silent(&self.silent);
+                self.throttle.verdict(
+                    now,
+                    Duration::ZERO,
+                    &verdict,
+                    &mut self.sequence,
+                    &mut effects,
+                    &workers,
+                );
             }
             Event::Delivered { grant, acquire, delivery } => {
                 self.deliver(&grant, acquire, delivery, &mut effects)
@@ -238,8 +245,8 @@ impl World {
     fn run_owner(&mut self, mut effects: Vec<Effect<usize>>) {
         let now = self.clocks();
         let slowest = self.slowest.get(self.now);
-        let is_present = |reply: &usize, _| !self.silent.contains(reply);
-        let action = self.throttle.poll(now, slowest, &mut self.sequence, &mut effects, is_present);
+        let workers = Silent(&self.silent);
+        let action = self.throttle.poll(now, slowest, &mut self.sequence, &mut effects, &workers);
         let changed = !effects.is_empty();
         for effect in effects {
             self.perform(effect);
@@ -339,5 +346,18 @@ fn stamp_of(verdict: &Verdict) -> Option<LedgerTime> {
         | Verdict::Leased { stamp, .. } => Some(*stamp),
         Verdict::Scoped(scoped) => Some(scoped.stamp),
         Verdict::Moved { .. } => None,
+    }
+}
+
+/// Prompt workers, of which those behind these replies are silent.
+struct Silent<'a>(&'a BTreeSet<usize>);
+
+impl turnstile_engine::throttle::Workers<usize> for Silent<'_> {
+    fn is_present(&self, reply: &usize, _: Duration) -> bool {
+        !self.0.contains(reply)
+    }
+
+    fn lateness(&self, _: &usize) -> Duration {
+        Duration::ZERO
     }
 }

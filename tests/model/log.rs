@@ -81,7 +81,12 @@ impl Connection {
             })
             .into_iter()
             .collect();
-        Action::Slots { returns, starts, demand: demands_slot.then_some(demand) }
+        Action::Slots {
+            returns,
+            starts,
+            demand: demands_slot.then_some(demand),
+            reports: Vec::new(),
+        }
     }
 
     /// The number of free slots at `now`.

@@ -21,7 +21,7 @@ use turnstile_engine::limiter::Limiter;
 use turnstile_engine::rate::{Niceness, RateLimit};
 use turnstile_engine::terms::{JobCall, Terms};
 use turnstile_engine::throttle::{
-    Acquire, Effect, Now, Patience, Refusal, Throttle, ThrottleConfig,
+    Acquire, Effect, Now, Patience, PromptWorkers, Refusal, Throttle, ThrottleConfig,
 };
 use turnstile_engine::ticket::Ticket;
 use turnstile_engine::time::{LedgerTime, Timestamp};
@@ -105,7 +105,7 @@ impl Run {
                 self.acquire(job, &mut effects);
             }
             let (now, sequence) = (self.time(), &mut self.sequence);
-            let action = self.throttle.poll(now, COMMIT, sequence, &mut effects, |_, _| true);
+            let action = self.throttle.poll(now, COMMIT, sequence, &mut effects, &PromptWorkers);
             let has_proposed = action.map(|action| self.propose(action, &mut effects)).is_some();
             effects.into_iter().for_each(|effect| self.perform(effect));
             if !has_proposed {
@@ -154,7 +154,14 @@ impl Run {
             self.commit(Command::Propose(Batch { owner: OWNER, number, proposals, unanswered: 0 }));
         let CommandOutcome::Verdicts(verdicts) = outcome else { panic!("{outcome:?}") };
         let now = self.time();
-        self.throttle.verdict(now, &verdicts[0], &mut self.sequence, effects, |_, _| true);
+        self.throttle.verdict(
+            now,
+            COMMIT,
+            &verdicts[0],
+            &mut self.sequence,
+            effects,
+            &PromptWorkers,
+        );
     }
 
     fn perform(&mut self, effect: Effect<usize>) {

@@ -16,7 +16,6 @@ use turnstile_engine::shard::{Effect, NodeView, Shard, ShardConfig};
 use turnstile_engine::throttle::{LedgerClock, Refusal, ThrottleConfig};
 use turnstile_engine::time::{LedgerTime, Timestamp};
 
-use crate::sim::holders::Sent;
 use crate::sim::session::{Reply, ReplyTarget, ToRouter};
 use crate::sim::world::{Event, World};
 
@@ -255,12 +254,6 @@ impl World {
             }
             Effect::Refuse { reply, refusal } => self.refuse(n, reply, refusal),
             Effect::EndHold { key, id } => self.end_unused_hold(key, id),
-            Effect::ReportCalls(reports) => {
-                for (key, adjustment) in reports {
-                    let keys = vec![key];
-                    self.send_adjustment(&Sent { holder: None, keys, adjustment, at: self.now });
-                }
-            }
             Effect::TooManyKeys { .. } => panic!("no run has that many keys"),
             Effect::LimitsDiffer { .. } | Effect::Moved { .. } => {}
         }

@@ -15,13 +15,14 @@ use turnstile_engine::grant::{
 use turnstile_engine::hold::HoldId;
 use turnstile_engine::key::ConnectionKey;
 use turnstile_engine::ledger::{
-    Adjustment, Batch, BatchNumber, Command, CommandOutcome, Ledger, LedgerEntry, Level, Policies,
-    Proposal, Verdict,
+    Batch, BatchNumber, Command, CommandOutcome, Ledger, LedgerEntry, Level, Policies, Proposal,
+    Verdict,
 };
 use turnstile_engine::limiter::Limiter;
 use turnstile_engine::rate::{Limits, Niceness, RateLimit};
 use turnstile_engine::ring::Ring;
 use turnstile_engine::scope::Scoping;
+use turnstile_engine::session::Worker;
 use turnstile_engine::shard::{Effect, NodeView, ProposalResult, ReplyChannel, Shard, ShardConfig};
 use turnstile_engine::terms::{JobCall, Terms};
 use turnstile_engine::throttle::{Acquire, LedgerClock, Patience, Refusal, ThrottleConfig};
@@ -41,11 +42,21 @@ pub(crate) fn exact_limit(count: u32, window: Duration) -> RateLimit {
 pub(crate) struct Caller {
     pub(crate) number: usize,
     pub(crate) is_gone: Rc<Cell<bool>>,
+    /// `None` for a worker that is always present and prompt.
+    pub(crate) worker: Option<Arc<Worker>>,
 }
 
 impl ReplyChannel for Caller {
     fn is_present(&self, _: Timestamp, _: Duration) -> bool {
         true
+    }
+
+    fn is_worker_present(&self, now: Timestamp, silence: Duration) -> bool {
+        self.worker.as_ref().is_none_or(|worker| worker.is_present(now, silence))
+    }
+
+    fn lateness(&self) -> Duration {
+        self.worker.as_ref().map(|worker| worker.lateness()).unwrap_or_default()
     }
 
     fn is_closed(&self) -> bool {
@@ -72,7 +83,7 @@ pub(crate) fn request(number: usize, limits: &Limits, scoping: Option<Scoping>) 
         waited: Duration::ZERO,
         patience: Patience::Endless,
         ticket: None,
-        reply: Caller { number, is_gone: Rc::default() },
+        reply: Caller { number, is_gone: Rc::default(), worker: None },
     }
 }
 
@@ -128,8 +139,6 @@ pub(crate) struct Owner {
     pub(crate) answers: Vec<(usize, Result<Grant, Refusal>)>,
     /// The holds that the shard has left to the next owner.
     pub(crate) ended_holds: Vec<(ConnectionKey, HoldId)>,
-    /// What the shard has told the next owner about slow calls.
-    pub(crate) passed_reports: Vec<(ConnectionKey, Adjustment)>,
     /// Each proposal with the times at which it was made and will be committed.
     in_flight: VecDeque<(Proposal, Timestamp, Timestamp)>,
     entries: u64,
@@ -158,7 +167,6 @@ impl Owner {
             commit_delay: Duration::ZERO,
             answers: Vec::new(),
             ended_holds: Vec::new(),
-            passed_reports: Vec::new(),
             in_flight: VecDeque::new(),
             entries: 1,
         }
@@ -226,7 +234,6 @@ impl Owner {
                     self.answers.push((reply.number, Err(refusal)));
                 }
                 Effect::EndHold { key, id } => self.ended_holds.push((key, id)),
-                Effect::ReportCalls(reports) => self.passed_reports.extend(reports),
                 Effect::TooManyKeys { .. } => panic!("more than {BOUND} keys"),
                 Effect::LimitsDiffer { .. } | Effect::Moved { .. } => {}
             }

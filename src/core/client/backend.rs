@@ -26,9 +26,11 @@ use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::Adjustment;
 use crate::engine::throttle::Explained;
 #[cfg(feature = "node")]
+use crate::engine::throttle::Patience;
+#[cfg(feature = "node")]
 use crate::owner::{Admitted, GrantedSlot};
 #[cfg(feature = "node")]
-use crate::router::{RoutedGrant, Router};
+use crate::router::{Caller, RoutedGrant, Router};
 use crate::wire::v1;
 
 #[derive(Debug, Clone)]
@@ -78,7 +80,13 @@ impl Backend {
             match self {
                 #[cfg(feature = "node")]
                 Self::Embedded(router) => {
-                    Ok(Permit::of_router(router.acquire(request).await?, Arc::clone(router)))
+                    // A try is answered immediately, and has no position to keep.
+                    let is_try = request.patience == Patience::Never;
+                    let caller = if is_try { Caller::Unwatched } else { Caller::Embedded };
+                    Ok(Permit::of_router(
+                        router.acquire_for(request, caller).await?,
+                        Arc::clone(router),
+                    ))
                 }
                 #[cfg(feature = "client")]
                 Self::Remote(remote) => {

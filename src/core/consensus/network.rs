@@ -289,8 +289,12 @@ mod tests {
             let proposals = vec![Proposal { epoch: Epoch::default(), key, action }];
             Command::Propose(Batch { owner, number: BatchNumber(run), proposals, unanswered: 0 })
         };
-        let charges =
-            propose(Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: None });
+        let charges = propose(Action::Slots {
+            returns: Vec::new(),
+            starts: Vec::new(),
+            reports: Vec::new(),
+            demand: None,
+        });
         // The last entry that the follower has, what it gets, the commit index, and the calls.
         let steps = [
             (4, Some(charges), 4, 1),

@@ -54,6 +54,7 @@ impl Running {
             action: Action::Slots {
                 returns: Vec::new(),
                 starts: Vec::new(),
+                reports: Vec::new(),
                 demand: Some(demand.clone()),
             },
         });
@@ -184,7 +185,12 @@ async fn a_hold_delays_grants_for_a_connection() {
         most: Cost::ONE,
         class: Default::default(),
     };
-    let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: Some(demand) };
+    let action = Action::Slots {
+        returns: Vec::new(),
+        starts: Vec::new(),
+        reports: Vec::new(),
+        demand: Some(demand),
+    };
     let proposals = vec![Proposal { epoch: running.epoch, key: name, action }];
     let batch = Batch {
         owner: running.incarnation,
@@ -232,7 +238,12 @@ async fn a_removed_member_without_a_leader_redirects_its_proposals() {
     running.consensus.mandate().require();
     let (sender, mut verdicts) = tokio::sync::mpsc::unbounded_channel();
     let inbox: Inbox = Arc::new(move |results| drop(sender.send(results)));
-    let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: None };
+    let action = Action::Slots {
+        returns: Vec::new(),
+        starts: Vec::new(),
+        reports: Vec::new(),
+        demand: None,
+    };
     let key = ConnectionKey::new("test", "moved").unwrap();
     proposer.propose(
         Proposal { epoch: joined.unwrap(), key, action },

@@ -14,7 +14,7 @@ use crate::engine::grant::{CallReport, Epoch, Grant, NodeId, RequestId, StartRep
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::AdjustmentOutcome;
 use crate::engine::scope::Scoping;
-use crate::engine::session::Presence;
+use crate::engine::session::{ListedWorkers, Presence, Worker, WorkerId};
 use crate::engine::shard::StartedCall;
 use crate::engine::throttle::{Explained, Refusal};
 use crate::engine::time::Timestamp;
@@ -46,12 +46,13 @@ pub(crate) struct ReplySender(Option<ReplyTarget>);
 
 #[derive(Debug)]
 enum ReplyTarget {
-    Caller(oneshot::Sender<OwnerReply>),
+    Caller(oneshot::Sender<OwnerReply>, Option<Arc<Worker>>),
     /// A router on another node. `number` identifies its acquire within the session.
     Session {
         number: u64,
         caller: oneshot::Sender<()>,
         router: Arc<RemoteRouter>,
+        worker: Option<WorkerId>,
     },
 }
 
@@ -64,6 +65,7 @@ pub(crate) struct RemoteRouter {
     /// router could fill it by cancelling requests and sending new ones.
     pub replies: mpsc::UnboundedSender<(u64, Option<OwnerReply>)>,
     pub presence: Arc<Presence>,
+    pub workers: ListedWorkers,
 }
 
 /// Represents the remote caller of an acquire. Dropping it tells the owner that the caller is gone.
@@ -75,20 +77,29 @@ pub(crate) struct CallerGuard(
 impl ReplySender {
     /// Creates a sender and its receiver for a caller on this node.
     pub(crate) fn channel() -> (Self, oneshot::Receiver<OwnerReply>) {
+        Self::channel_of(None)
+    }
+
+    /// As [`ReplySender::channel`], for a caller whose worker may be watched.
+    pub(crate) fn channel_of(worker: Option<Arc<Worker>>) -> (Self, oneshot::Receiver<OwnerReply>) {
         let (sender, receiver) = oneshot::channel();
-        (Self(Some(ReplyTarget::Caller(sender))), receiver)
+        (Self(Some(ReplyTarget::Caller(sender, worker))), receiver)
     }
 
     /// Creates a sender for an acquire of a session.
-    pub(crate) fn session(number: u64, router: Arc<RemoteRouter>) -> (Self, CallerGuard) {
+    pub(crate) fn session(
+        number: u64,
+        router: Arc<RemoteRouter>,
+        worker: Option<WorkerId>,
+    ) -> (Self, CallerGuard) {
         let (caller, guard) = oneshot::channel();
-        (Self(Some(ReplyTarget::Session { number, caller, router })), CallerGuard(guard))
+        (Self(Some(ReplyTarget::Session { number, caller, router, worker })), CallerGuard(guard))
     }
 
     /// Sends the reply. If the caller is gone, an offered slot returns to its owner.
     pub(crate) fn send(mut self, reply: OwnerReply) {
         match self.0.take() {
-            Some(ReplyTarget::Caller(sender)) => drop(sender.send(reply)),
+            Some(ReplyTarget::Caller(sender, _)) => drop(sender.send(reply)),
             Some(ReplyTarget::Session { number, router, .. }) => {
                 drop(router.replies.send((number, Some(reply))))
             }
@@ -98,17 +109,37 @@ impl ReplySender {
 }
 
 impl engine::shard::ReplyChannel for ReplySender {
-    /// Callers on this node are always present.
+    /// The router of this node is always present.
     fn is_present(&self, now: Timestamp, silence: Duration) -> bool {
         match &self.0 {
             Some(ReplyTarget::Session { router, .. }) => router.presence.is_present(now, silence),
-            Some(ReplyTarget::Caller(_)) | None => true,
+            Some(ReplyTarget::Caller(..)) | None => true,
+        }
+    }
+
+    fn is_worker_present(&self, now: Timestamp, silence: Duration) -> bool {
+        match &self.0 {
+            Some(ReplyTarget::Caller(_, Some(worker))) => worker.is_present(now, silence),
+            Some(ReplyTarget::Session { router, worker: Some(id), .. }) => {
+                router.workers.get(*id).silent_for <= silence
+            }
+            Some(ReplyTarget::Caller(..) | ReplyTarget::Session { .. }) | None => true,
+        }
+    }
+
+    fn lateness(&self) -> Duration {
+        match &self.0 {
+            Some(ReplyTarget::Caller(_, Some(worker))) => worker.lateness(),
+            Some(ReplyTarget::Session { router, worker: Some(id), .. }) => {
+                router.workers.get(*id).lateness
+            }
+            Some(ReplyTarget::Caller(..) | ReplyTarget::Session { .. }) | None => Duration::ZERO,
         }
     }
 
     fn is_closed(&self) -> bool {
         match &self.0 {
-            Some(ReplyTarget::Caller(sender)) => sender.is_closed(),
+            Some(ReplyTarget::Caller(sender, _)) => sender.is_closed(),
             Some(ReplyTarget::Session { caller, .. }) => caller.is_closed(),
             None => true,
         }
@@ -117,7 +148,7 @@ impl engine::shard::ReplyChannel for ReplySender {
     fn remote_node(&self) -> Option<NodeId> {
         match &self.0 {
             Some(ReplyTarget::Session { router, .. }) => Some(router.node),
-            Some(ReplyTarget::Caller(_)) | None => None,
+            Some(ReplyTarget::Caller(..)) | None => None,
         }
     }
 }
@@ -184,6 +215,11 @@ impl Offer {
     ) -> Self {
         let origin = Some(Origin::Remote(owner, number));
         Self(Some(Box::new(GrantedSlot { key, request, grant, scoping, origin })))
+    }
+
+    /// The grant of the slot.
+    pub(crate) fn grant(&self) -> Option<&Grant> {
+        self.0.as_deref().map(GrantedSlot::grant)
     }
 
     /// Takes the slot, so that it no longer returns to its owner by itself. Never returns `None`,

@@ -1,6 +1,5 @@
 //! Adjustments that this node must still send to the current owners of their connections, although
-//! no caller waits for them: the ends of unused holds, which would keep their slots for a lease, and
-//! the reports of slow calls whose connection has moved.
+//! no caller waits for them: the ends of unused holds, which would keep their slots for a lease.
 
 use std::sync::Arc;
 
@@ -10,10 +9,6 @@ use tokio::sync::{Notify, watch};
 use crate::engine::hold::HoldId;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::Adjustment;
-
-/// Reports are dropped while so many adjustments are pending, so that the move of a million
-/// connections does not delay requests. Connections with waiters move first.
-const MAX_PENDING: usize = 4096;
 
 /// The ends of holds need no bound: there are at most as many as slots were granted.
 #[derive(Debug, Clone, Default)]
@@ -36,11 +31,6 @@ impl PendingAdjustments {
             queue.push(adjustment);
             self.0.arrived.notify_one();
         }
-    }
-
-    pub(crate) fn report(&self, reports: Vec<(ConnectionKey, Adjustment)>) {
-        let pending = *self.0.count.borrow();
-        self.add(reports.into_iter().take(MAX_PENDING.saturating_sub(pending)));
     }
 
     pub(crate) fn end_holds(&self, holds: impl IntoIterator<Item = (ConnectionKey, HoldId)>) {

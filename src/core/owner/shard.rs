@@ -104,10 +104,13 @@ impl ShardContext {
         }
     }
 
-    /// A former release could not decode headroom, delayed calls, or when a call has returned. Until
-    /// the level is raised, only the owner keeps to them.
+    /// A former release could not decode headroom, or what is known about single calls. Until the
+    /// level is raised, only the owner keeps to them.
     fn fit_proposal_to_level(&self, proposal: &mut Proposal) {
         let level = self.ledger.level();
+        if level < Level::of_call_reports() {
+            proposal.action.report_whole_charges();
+        }
         if level < Level::of_delayed_calls() {
             proposal.action.remove_delayed_calls();
         }
@@ -365,11 +368,6 @@ impl ShardState {
                 }
                 Effect::EndHold { key, id } => {
                     self.shared.pending_adjustments.end_holds([(key, id)])
-                }
-                Effect::ReportCalls(reports) => {
-                    if self.shared.ledger.level() >= Level::of_delayed_calls() {
-                        self.shared.pending_adjustments.report(reports);
-                    }
                 }
                 Effect::Refuse { reply, refusal } => {
                     reply.send(OwnerReply::Refused(Box::new(refusal)))

@@ -337,10 +337,14 @@ async fn run_session(
 ) -> Result<(), Status> {
     let node = session.node();
     let (frames, outbound) = mpsc::channel(MAX_FRAMES_IN_FLIGHT);
-    let frame = |messages| v1::RouteRequest {
-        sender: Some(peers.sender(node)),
-        stamp_nanos: peer::stamp(session.clock().now()),
-        messages,
+    let frame = |messages| {
+        let now = session.clock().now();
+        v1::RouteRequest {
+            sender: Some(peers.sender(node)),
+            stamp_nanos: peer::stamp(now),
+            messages,
+            late_workers: session.late_workers(now),
+        }
     };
     // The first frame identifies this node.
     drop(frames.send(frame(Vec::new())).await);

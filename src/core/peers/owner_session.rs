@@ -18,7 +18,9 @@ use super::local_node::LocalNode;
 use crate::clock::Clock;
 use crate::engine::grant::NodeId;
 use crate::engine::ring::Ring;
-use crate::engine::session::{self, OwnerEnd, Released, RoutedAcquire, Task};
+use crate::engine::session::{
+    self, ListedWorkers, OwnerEnd, Released, RoutedAcquire, Task, WorkerId,
+};
 use crate::engine::time::Timestamp;
 use crate::events;
 use crate::owner::{
@@ -68,7 +70,12 @@ impl<'a> OwnerSession<'a> {
         let requests = OwnerEnd::new(local.clock.now(), stamp_nanos);
         let rings = local.rings.clone();
         let presence = Arc::clone(requests.presence());
-        let reply_to = Arc::new(RemoteRouter { node: router, replies, presence });
+        let reply_to = Arc::new(RemoteRouter {
+            node: router,
+            replies,
+            presence,
+            workers: ListedWorkers::default(),
+        });
         (Self { local, router, admission, requests, rings, reply_to, frame }, owner_replies)
     }
 
@@ -135,7 +142,12 @@ impl<'a> OwnerSession<'a> {
         })?;
         let frame = frame.ok_or(None)?;
         self.local.peers.verify_member(frame.sender.as_ref()).map_err(Some)?;
-        self.observe(frame.stamp_nanos);
+        let late_workers = frame.late_workers.as_ref().map(peer::parse_late_workers);
+        let has_worker_returned =
+            late_workers.is_some_and(|all| self.reply_to.workers.replace(all));
+        if self.requests.observe(self.local.clock.now(), frame.stamp_nanos) || has_worker_returned {
+            self.local.owners.requeue_suspended();
+        }
         for message in frame.messages {
             self.handle_message(message).map_err(|error| {
                 // Routers of this version never send such a message, so that node is faulty.
@@ -155,12 +167,6 @@ impl<'a> OwnerSession<'a> {
         rest.extend(self.frame.drain(count..));
         let messages = std::mem::replace(&mut self.frame, rest);
         v1::RouteResponse { sender: Some(self.local.peers.sender(self.router)), messages }
-    }
-
-    fn observe(&mut self, stamp_nanos: u64) {
-        if self.requests.observe(self.local.clock.now(), stamp_nanos) {
-            self.local.owners.requeue_suspended();
-        }
     }
 
     fn handle_message(&mut self, message: v1::RouterMessage) -> Result<(), BadField> {
@@ -215,7 +221,7 @@ impl<'a> OwnerSession<'a> {
         let Some(shard) = self.local.shard_of(&open.acquire.key) else {
             return self.refuse(number, &RoutedRefusal::Moved(self.local.epoch()));
         };
-        let (reply, caller) = self.reply(number);
+        let (reply, caller) = self.reply(number, open.acquire.worker);
         let now = self.local.clock.now();
         let acquire = open.to_acquire(self.requests.waited(now, &open), reply);
         drop(shard.cast(Message::Acquire(open.acquire.key.clone(), acquire, now)));
@@ -227,7 +233,7 @@ impl<'a> OwnerSession<'a> {
             slot.give_back();
             return self.refuse(number, &RoutedRefusal::Moved(self.local.epoch()));
         };
-        let (reply, caller) = self.reply(number);
+        let (reply, caller) = self.reply(number, open.acquire.worker);
         let waited = self.local.clock.now().saturating_since(slot.grant().arrived_at);
         let acquire = open.to_acquire(waited, reply);
         drop(shard.cast(Message::Requeue(open.acquire.key.clone(), *slot.grant(), acquire)));
@@ -235,8 +241,8 @@ impl<'a> OwnerSession<'a> {
         self.requests.wait(number, open, Waiter { shard, caller });
     }
 
-    fn reply(&self, number: u64) -> (ReplySender, CallerGuard) {
-        ReplySender::session(number, Arc::clone(&self.reply_to))
+    fn reply(&self, number: u64, worker: Option<WorkerId>) -> (ReplySender, CallerGuard) {
+        ReplySender::session(number, Arc::clone(&self.reply_to), worker)
     }
 }
 

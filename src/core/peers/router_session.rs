@@ -20,8 +20,9 @@ use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::Adjustment;
 use crate::engine::rate::Niceness;
 use crate::engine::scope::Scoping;
-use crate::engine::session::{RoutedAcquire, RouterEnd};
+use crate::engine::session::{LateWorkers, RoutedAcquire, RouterEnd, Worker};
 use crate::engine::terms::Terms;
+use crate::engine::time::Timestamp;
 use crate::events;
 use crate::owner::{Admitted, GrantedSlot, Offer, OwnerReply, PendingAdjustments, RemoteOwner};
 use crate::wire::adjustment::to_adjustments;
@@ -63,6 +64,7 @@ impl OpenRequest {
 struct SessionState {
     outbox: Outbox,
     requests: RouterEnd<OpenRequest>,
+    workers: LateWorkers,
 }
 
 /// The router's end of a session with one run of another node.
@@ -100,6 +102,16 @@ impl RouterSession {
         let number = state.requests.open(Some(&acquire.terms), request);
         self.push(&mut state, number, message);
         (number, answer)
+    }
+
+    /// Keeps the owner informed about a worker. Call this before sending the worker's acquire.
+    pub(crate) fn add_worker(&self, worker: &Arc<Worker>) {
+        self.state.lock().workers.add(worker);
+    }
+
+    /// The list of late workers for a frame that is sent at `now`, if it has changed.
+    pub(super) fn late_workers(&self, now: Timestamp) -> Option<v1::LateWorkers> {
+        self.state.lock().workers.poll(now).map(peer::to_late_workers)
     }
 
     /// Sends adjustments to the owner of `key`.

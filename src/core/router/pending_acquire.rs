@@ -2,16 +2,21 @@
 
 use std::sync::Arc;
 
-use futures_util::FutureExt as _;
 use ractor::ActorRef;
-use tokio::sync::oneshot;
 
 use super::route_error::{RouteError, stopped_error};
+use super::workers::{Owners, Sender};
 use super::{AcquireRequest, Route, Router};
+use crate::claims::{Claim, Claimed};
 use crate::engine::attempts;
-use crate::engine::grant::{Epoch, ShardId};
+use crate::engine::grant::{Epoch, Grant, ShardId};
+use crate::engine::key::ConnectionKey;
 use crate::engine::session::RoutedAcquire;
 use crate::engine::throttle::{Acquire, Refusal};
+use crate::engine::ticket::Ticket;
+use crate::engine::time::Timestamp;
+use crate::events;
+use crate::opaque::OpaqueArc;
 use crate::owner::{Admitted, GrantedSlot, Message, OwnerReply, RemoteOwner as _, ReplySender};
 use crate::peers::RouterSession;
 
@@ -36,6 +41,8 @@ pub(super) enum OwnerRef {
 pub(super) enum Target {
     /// To the owner of its connection.
     Owner(Owner),
+    /// The same, after the slot of this grant was given back. The acquire keeps the grant's position.
+    Returning(Owner, Box<Grant>),
     /// To the owner from which a slot arrived after its delivery bound. The owner takes the slot
     /// back, and the acquire gets its former position in the queue.
     Again(Box<GrantedSlot>, OwnerRef),
@@ -45,7 +52,7 @@ pub(super) enum Target {
 pub(super) struct PendingAcquire<'a> {
     request: &'a AcquireRequest,
     owner: OwnerRef,
-    answer: oneshot::Receiver<OwnerReply>,
+    answer: Claim<Owners>,
     /// Present until the owner has answered. Then the caller receives it. If the caller stops
     /// waiting, it is sent to the owner with the cancellation, and released when the owner has
     /// processed that.
@@ -53,9 +60,9 @@ pub(super) struct PendingAcquire<'a> {
 }
 
 impl PendingAcquire<'_> {
-    /// Waits for the owner's reply. `None` if the owner has ended.
-    pub(super) fn reply(&mut self) -> impl Future<Output = Option<OwnerReply>> {
-        (&mut self.answer).map(Result::ok)
+    /// Waits for the owner's reply. The answer is `None` if the owner has ended.
+    pub(super) fn reply(&mut self) -> impl Future<Output = Claimed<Owners>> {
+        &mut self.answer
     }
 
     /// Takes the ticket, once the owner has replied.
@@ -74,7 +81,7 @@ impl Drop for PendingAcquire<'_> {
         if let Some(ticket) = self.ticket.take() {
             // Close the channel first. It lets the owner distinguish this waiter from a retry that
             // has replaced it.
-            self.answer.close();
+            let arrived = self.answer.close();
             match &self.owner {
                 // If the owner has ended, there is no queue to leave.
                 OwnerRef::Local(_, shard) => drop(shard.cast(Message::Cancel(
@@ -84,6 +91,8 @@ impl Drop for PendingAcquire<'_> {
                 ))),
                 OwnerRef::Remote(session, number) => session.cancel(*number, ticket),
             }
+            // A slot that has arrived meanwhile returns to its owner.
+            drop(arrived);
         }
     }
 }
@@ -98,34 +107,131 @@ pub(super) enum Unanswered {
     Ended,
 }
 
+/// What follows from the end of a pending acquire.
+pub(super) enum Outcome {
+    /// The slot is fresh at this time.
+    Granted(Box<GrantedSlot>, Timestamp),
+    /// The slot is too old.
+    Again(Box<GrantedSlot>, OwnerRef),
+    /// The owner must be looked up first.
+    Detour(Detour),
+}
+
+pub(super) enum Detour {
+    /// The slot of this grant was given back.
+    Returning(Box<Grant>),
+    Unanswered(Unanswered, OwnerRef),
+}
+
 impl Router {
+    /// Judges what an acquire has got.
+    pub(super) fn outcome(
+        &self,
+        pending: PendingAcquire<'_>,
+        claimed: Claimed<Owners>,
+        sender: &mut Sender<'_>,
+    ) -> Result<Outcome, RouteError> {
+        let reply = match claimed {
+            Claimed::Answer(reply) => reply,
+            Claimed::GivenBack { receipt, late_by } => {
+                if let Some(late_by) = late_by {
+                    sender.miss(self, late_by);
+                }
+                return Ok(Outcome::Detour(Detour::Returning(receipt)));
+            }
+        };
+        let mut slot = match granted_slot(reply).map_err(|error| error.of(pending.request))? {
+            Ok(slot) => slot,
+            Err(why) => return Ok(Outcome::Detour(Detour::Unanswered(why, pending.into_owner()))),
+        };
+        let now = self.clock.now();
+        if !slot.grant().is_expired(now) {
+            return Ok(Outcome::Granted(slot, now));
+        }
+        events::debug!(
+            key = %pending.request.key,
+            grant_number = slot.grant().grant_number.get(),
+            "a grant arrived after its delivery bound; the request is queued again"
+        );
+        self.metrics.count_stale_grant();
+        if sender.miss(self, now.saturating_since(slot.grant().released_at)) {
+            // An owner on another node would keep the request's previous worker.
+            slot.give_back();
+            return Ok(Outcome::Detour(Detour::Returning(Box::new(*slot.grant()))));
+        }
+        Ok(Outcome::Again(slot, pending.into_owner()))
+    }
+
+    /// Finds the owner to which an acquire goes next.
+    pub(super) async fn take_detour(
+        &self,
+        route: &mut OpaqueArc<Route>,
+        key: &ConnectionKey,
+        detour: Detour,
+    ) -> Target {
+        match detour {
+            Detour::Returning(grant) => {
+                Target::Returning(self.await_owner(route, key).await, grant)
+            }
+            Detour::Unanswered(why, former) => {
+                Target::Owner(self.next_owner(route, key, former, why).await)
+            }
+        }
+    }
+
     /// Sends the acquire to its owner.
     pub(super) fn enqueue<'a>(
         &self,
         route: &Route,
         request: &'a AcquireRequest,
+        sender: &Sender<'_>,
         target: Target,
         attempts::Message { attempt, began_at }: attempts::Message,
         ticket: Admitted,
     ) -> PendingAcquire<'a> {
         let now = self.clock.now();
+        let worker = sender.worker(self);
+        if sender.is_claiming() {
+            self.workers.claims.note_poll();
+        }
+        let position = match &target {
+            Target::Returning(_, grant) => Some(request.ticket.clone().unwrap_or_else(|| {
+                let ticket = Ticket::of_grant(grant);
+                Box::new(ticket.postponed(now.saturating_since(grant.proposed_at)))
+            })),
+            Target::Owner(_) | Target::Again(..) => None,
+        };
+        let waiting_since = began_at.unwrap_or(now);
+        // With an age, the request would look like one that returns from a failover.
+        let began_at = began_at.filter(|_| position.is_none());
         let waited = began_at.map(|at| now.saturating_since(at)).unwrap_or_default();
-        let routed = || RoutedAcquire::new(request, now, route.epoch(), attempt, began_at);
+        let routed = || RoutedAcquire {
+            worker: worker.map(|worker| worker.id()),
+            ..RoutedAcquire::new(request, now, route.epoch(), attempt, began_at)
+        };
         let (owner, answer) = match target {
-            Target::Owner(Owner::Local(id, shard)) => {
-                let (reply, answer) = ReplySender::channel();
-                let acquire = Acquire::new(request, attempt, waited, reply);
+            Target::Owner(Owner::Local(id, shard))
+            | Target::Returning(Owner::Local(id, shard), _) => {
+                let (reply, answer) = ReplySender::channel_of(worker.cloned());
+                let mut acquire = Acquire::new(request, attempt, waited, reply);
+                acquire.ticket = position.or(acquire.ticket);
                 // If the owner has ended, the reply channel is dropped with the message, and the
                 // answer is `None` at once.
                 drop(shard.cast(Message::Acquire(request.key.clone(), acquire, now)));
                 (OwnerRef::Local(id, shard), answer)
             }
-            Target::Owner(Owner::Remote(session)) => {
-                let (number, answer) = session.acquire(&routed());
+            Target::Owner(Owner::Remote(session))
+            | Target::Returning(Owner::Remote(session), _) => {
+                if let Some(worker) = worker {
+                    session.add_worker(worker);
+                }
+                let mut routed = routed();
+                routed.ticket = position.or(routed.ticket);
+                let (number, answer) = session.acquire(&routed);
                 (OwnerRef::Remote(session, number), answer)
             }
             Target::Again(slot, OwnerRef::Local(id, shard)) => {
-                let (reply, answer) = ReplySender::channel();
+                let (reply, answer) = ReplySender::channel_of(worker.cloned());
                 let acquire = Acquire::new(request, attempt, waited, reply);
                 drop(shard.cast(Message::Requeue(request.key.clone(), *slot.grant(), acquire)));
                 slot.forget();
@@ -138,12 +244,17 @@ impl Router {
                 (OwnerRef::Remote(session, number), answer)
             }
         };
+        let answer = if sender.is_claiming() {
+            Claim::watched(&self.workers.claims, &request.terms, waiting_since, Owners, answer)
+        } else {
+            Claim::plain(answer)
+        };
         PendingAcquire { request, owner, answer, ticket: Some(ticket) }
     }
 }
 
 /// The slot that an owner has granted, or why another owner must be asked.
-pub(super) fn granted_slot(
+fn granted_slot(
     reply: Option<OwnerReply>,
 ) -> Result<Result<Box<GrantedSlot>, Unanswered>, RouteError> {
     match reply {

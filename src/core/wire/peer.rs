@@ -3,7 +3,9 @@
 //! Every message from a peer is parsed here, once. An invalid message is rejected with the name of
 //! the field and the rule.
 
-use std::num::NonZeroU16;
+use std::collections::BTreeMap;
+use std::num::{NonZeroU16, NonZeroU64};
+use std::time::Duration;
 
 use super::adjustment::{parse_adjusted, parse_adjustments};
 use super::blocker::{parse_blocker, to_blocker};
@@ -32,10 +34,10 @@ use crate::engine::ledger::{Adjustment, AdjustmentOutcome};
 use crate::engine::rate::{Issuer, Niceness};
 use crate::engine::reading::Report;
 use crate::engine::scope::{ScopeName, Scoping};
-use crate::engine::session::{PatienceLeft, RoutedAcquire, ToOwner};
+use crate::engine::session::{LateWorker, PatienceLeft, RoutedAcquire, ToOwner, WorkerId};
 use crate::engine::terms::Terms;
 use crate::engine::throttle::{Explained, Refusal};
-use crate::engine::time::{LedgerTime, Timestamp};
+use crate::engine::time::{LedgerTime, Timestamp, nanos_of};
 
 /// A request of a router that needs no slot.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -108,7 +110,26 @@ pub(crate) fn to_acquire(acquire: &RoutedAcquire) -> v1::RoutedAcquire {
         defers: matches!(acquire.patience, PatienceLeft::Defer(_)),
         ticket: to_ticket(acquire.ticket.as_deref()),
         job_call: to_job_call(acquire.terms.job_call).into(),
+        worker: acquire.worker.map_or(0, |WorkerId(id)| id.get()),
     }
+}
+
+pub(crate) fn to_late_workers(workers: &BTreeMap<WorkerId, LateWorker>) -> v1::LateWorkers {
+    let workers = workers.iter().map(|(WorkerId(id), worker)| v1::LateWorker {
+        id: id.get(),
+        silent_for_nanos: nanos_of(worker.silent_for),
+        lateness_nanos: nanos_of(worker.lateness),
+    });
+    v1::LateWorkers { workers: workers.collect() }
+}
+
+pub(crate) fn parse_late_workers(message: &v1::LateWorkers) -> BTreeMap<WorkerId, LateWorker> {
+    let parse = |worker: &v1::LateWorker| {
+        let silent_for = Duration::from_nanos(worker.silent_for_nanos);
+        let lateness = Duration::from_nanos(worker.lateness_nanos);
+        Some((WorkerId(NonZeroU64::new(worker.id)?), LateWorker { silent_for, lateness }))
+    };
+    message.workers.iter().filter_map(parse).collect()
 }
 
 /// Parses a message of a router.
@@ -160,6 +181,7 @@ fn parse_acquire(message: v1::RoutedAcquire) -> Result<RoutedAcquire, BadField> 
     Ok(RoutedAcquire {
         key: parse_key("key", message.key)?,
         epoch: epoch(message.epoch),
+        worker: NonZeroU64::new(message.worker).map(WorkerId),
         id: parse_request_id("request_id", &message.request_id)?,
         attempt: Attempt::new(message.attempt)
             .map(|attempt| attempt.with_message_number(message.turn)),

@@ -14,7 +14,7 @@ use crate::calendar::Calendar;
 use crate::cost::{Cost, Dimension};
 use crate::grant::{Charge, Incarnation};
 use crate::key::ConnectionKey;
-use crate::limiter::{Availability, Limiter, MAX_DELIVERY, RETRY_IF_IMPOSSIBLE};
+use crate::limiter::{Availability, CallsReport, Limiter, MAX_DELIVERY, RETRY_IF_IMPOSSIBLE};
 use crate::rate::{Limits, Niceness};
 use crate::time::LedgerTime;
 
@@ -76,6 +76,9 @@ impl Account {
     pub(super) fn follow_level(&mut self, level: Level) {
         if level >= Level::of_progress() {
             self.limiter.use_newest_rules();
+        }
+        if level >= Level::of_call_reports() {
+            self.limiter.count_by_call();
         }
     }
 
@@ -175,11 +178,15 @@ impl Account {
         owner: Incarnation,
         returns: &[SlotReturn],
         starts: &[ChargeStart],
+        reports: &[CallsReport],
         now: LedgerTime,
     ) {
         returns.iter().for_each(|returned| self.give_back(owner, returned, now));
         for start in starts {
             start.apply_to(&mut self.limiter);
+        }
+        for report in reports {
+            self.limiter.record_report(now, report);
         }
     }
 

@@ -81,8 +81,8 @@ impl Ledger {
         account.follow_level(self.level);
         self.heap_bytes -= account.heap_bytes();
         let verdict = match &proposal.action {
-            Action::Slots { returns, starts, demand } => {
-                account.report(owner, returns, starts, stamp);
+            Action::Slots { returns, starts, demand, reports } => {
+                account.report(owner, returns, starts, reports, stamp);
                 demand.as_ref().map_or(Verdict::Done { stamp }, |demand| {
                     let rules = Rules::of(&proposal.key, &self.policies, hold);
                     account.charge(owner, demand, rules, stamp)

@@ -22,7 +22,7 @@ use crate::grant::{
 };
 use crate::hold::{HoldId, Places, ReturnedPlaces};
 use crate::key::ConnectionKey;
-use crate::limiter::{Delayed, Limiter, Returned};
+use crate::limiter::{CallsReport, Delayed, Limiter, Returned};
 use crate::pattern::LimitPattern;
 use crate::rate::{Limits, Niceness, RateLimit};
 use crate::time::LedgerTime;
@@ -254,10 +254,13 @@ pub enum Action {
     Slots {
         /// Slots that this owner charged but handed to no request.
         returns: Vec<SlotReturn>,
-        /// Charges whose calls have all started.
+        /// What `reports` are to a ledger of a level up to 11.
         starts: Vec<ChargeStart>,
         /// The slots to charge, if any.
         demand: Option<Demand>,
+        /// The calls that have started since the last proposal.
+        #[cfg_attr(feature = "serde", serde(with = "Since::<19>"))]
+        reports: Vec<CallsReport>,
     },
     /// Changes what counts, without charging slots for waiting requests.
     Adjust(Adjustment),
@@ -275,6 +278,23 @@ pub enum Action {
 }
 
 impl Action {
+    /// Turns the reports into starts of whole charges, for a ledger whose level has no others.
+    pub fn report_whole_charges(&mut self) {
+        let convert = |reports: &mut Vec<CallsReport>, starts: &mut Vec<ChargeStart>| {
+            starts.extend(reports.drain(..).flat_map(ChargeStart::of_report));
+        };
+        match self {
+            Self::Slots { reports, starts, .. } => convert(reports, starts),
+            Self::Scoped(slots) => {
+                convert(&mut slots.reports, &mut slots.starts);
+                for scope in &mut slots.scopes {
+                    convert(&mut scope.reports, &mut scope.starts);
+                }
+            }
+            Self::Adjust(_) | Self::Lease(_) => {}
+        }
+    }
+
     /// Leaves out the reports of [`Delayed`] calls, for a ledger whose level has none.
     pub fn remove_delayed_calls(&mut self) {
         let (own, scopes) = match self {
@@ -302,7 +322,11 @@ impl Action {
     /// Its room in the log and its work, in proposals without scopes.
     #[must_use]
     pub fn weight(&self) -> usize {
-        if let Self::Scoped(slots) = self { slots.weight() } else { 1 }
+        match self {
+            Self::Slots { reports, .. } => 1 + reports.len() / 8,
+            Self::Scoped(slots) => slots.weight(),
+            Self::Adjust(_) | Self::Lease(_) => 1,
+        }
     }
 }
 
@@ -347,7 +371,8 @@ pub enum Adjustment {
         )
     )]
     Renew(HoldId),
-    /// Counts a charge of the previous owner for longer, because its calls were slow.
+    /// Counts a charge of the previous owner for longer, because its calls were slow. Only nodes of
+    /// release 0.4.0 send this.
     #[cfg_attr(
         feature = "serde",
         serde(
@@ -448,8 +473,8 @@ impl SlotReturn {
     }
 }
 
-/// Reports that all calls of a charge have started. Its slots count from the last start instead of
-/// the latest allowed start.
+/// Reports to a ledger of a level up to 11 that all calls of a charge have started. Its slots count
+/// from the last start instead of the latest allowed start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct ChargeStart {
@@ -467,6 +492,15 @@ pub struct ChargeStart {
 }
 
 impl ChargeStart {
+    /// The starts that stand for a report. Only the last report of a charge has any.
+    fn of_report(report: CallsReport) -> impl Iterator<Item = Self> {
+        let CallsReport { charge, age, returned, excess, unreported } = report;
+        let whole = Self { charge, age: age.min(charge.delivery), returned, delayed: None };
+        let delayed = Self { delayed: Some(Delayed { cost: Cost::MAX, excess }), ..whole };
+        let delayed = (returned.is_some() && !excess.is_zero()).then_some(delayed);
+        [whole].into_iter().chain(delayed).filter(move |_| unreported == Cost::ZERO)
+    }
+
     /// Makes the charge count by this report.
     #[inline]
     pub(crate) fn apply_to(&self, limiter: &mut Limiter) {
@@ -485,12 +519,6 @@ impl ChargeStart {
             Some(delayed) => limiter.record_delay(charge, age, returned, delayed),
             None => limiter.postpone_calls(charge, age, returned.by),
         }
-    }
-
-    /// Whether a call may have arrived after the latest allowed start, so that the ledger would
-    /// free its slot too early without this report.
-    pub(crate) fn may_postpone(&self) -> bool {
-        self.returned.is_some_and(|returned| returned.by > self.charge.delivery)
     }
 }
 

@@ -188,6 +188,12 @@ impl Level {
         Self::of(Format::new(18))
     }
 
+    /// The level from which a slot counts for its longest guard until its own call is reported.
+    #[must_use]
+    pub fn of_call_reports() -> Self {
+        Self::of(Format::new(19))
+    }
+
     /// The first level at which all nodes understand these limits.
     #[must_use]
     #[inline]

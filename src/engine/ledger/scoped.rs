@@ -12,7 +12,7 @@ use crate::format::Since;
 use crate::grant::{Charge, Incarnation};
 use crate::hold::Places;
 use crate::key::ConnectionKey;
-use crate::limiter::Budgets;
+use crate::limiter::{Budgets, CallsReport};
 use crate::rate::{Limits, Niceness};
 use crate::scope::ScopeName;
 use crate::time::LedgerTime;
@@ -23,7 +23,7 @@ use crate::time::LedgerTime;
 pub struct ScopedSlots {
     /// Slots of the connection that this owner charged but handed to no request.
     pub returns: Vec<SlotReturn>,
-    /// Charges of the connection whose calls have all started.
+    /// What `reports` are to a ledger of a level up to 11.
     pub starts: Vec<ChargeStart>,
     /// The limits, the class and the delivery bound of `calls`. `None` if there are none.
     pub demand: Option<Demand>,
@@ -34,6 +34,9 @@ pub struct ScopedSlots {
     /// The budgets of the connection before these calls.
     #[cfg_attr(feature = "serde", serde(with = "Since::<17>"))]
     pub budgets: Budgets,
+    /// The calls that have started since the last proposal.
+    #[cfg_attr(feature = "serde", serde(with = "Since::<19>"))]
+    pub reports: Vec<CallsReport>,
 }
 
 /// The part of a proposal that concerns one scope.
@@ -44,13 +47,16 @@ pub struct ScopeSlots {
     pub name: ScopeName,
     /// Slots that this owner charged but handed to no request.
     pub returns: Vec<SlotReturn>,
-    /// Charges whose calls have all started.
+    /// What `reports` are to a ledger of a level up to 11.
     pub starts: Vec<ChargeStart>,
     /// The limits that its calls declare, and the class of the least urgent. `None` without calls.
     pub demand: Option<(Limits, Niceness)>,
     /// Its budgets before these calls.
     #[cfg_attr(feature = "serde", serde(with = "Since::<17>"))]
     pub budgets: Budgets,
+    /// The calls that have started since the last proposal.
+    #[cfg_attr(feature = "serde", serde(with = "Since::<19>"))]
+    pub reports: Vec<CallsReport>,
 }
 
 /// One call of a proposal.
@@ -123,6 +129,7 @@ struct Part<'a> {
     key: ConnectionKey,
     returns: &'a [SlotReturn],
     starts: &'a [ChargeStart],
+    reports: &'a [CallsReport],
     demand: Option<(&'a Limits, Niceness)>,
     budgets: &'a Budgets,
 }
@@ -131,8 +138,9 @@ impl ScopedSlots {
     /// How many proposals without scopes take as much room in the log, and as much work.
     #[must_use]
     pub fn weight(&self) -> usize {
-        let returns: usize = self.scopes.iter().map(|scope| scope.returns.len()).sum();
-        1 + self.scopes.len() + (self.calls.len() + self.returns.len() + returns) / 8
+        let of_scopes = self.scopes.iter().map(|scope| scope.returns.len() + scope.reports.len());
+        let own = self.calls.len() + self.returns.len() + self.reports.len();
+        1 + self.scopes.len() + (own + of_scopes.sum::<usize>()) / 8
     }
 }
 
@@ -143,13 +151,14 @@ impl Ledger {
         key: &ConnectionKey,
         slots: &ScopedSlots,
     ) -> ScopedVerdict {
-        let ScopedSlots { returns, starts, demand, scopes, calls, budgets } = slots;
+        let ScopedSlots { returns, starts, demand, scopes, calls, budgets, reports } = slots;
         let of_demand = demand.as_ref().map(|demand| (&demand.limits, demand.class));
-        let own = Part { key: key.clone(), returns, starts, demand: of_demand, budgets };
-        let parts = scopes.iter().map(|ScopeSlots { name, returns, starts, demand, budgets }| {
-            let demand = demand.as_ref().map(|(limits, class)| (limits, *class));
-            Part { key: key.with_scope(name), returns, starts, demand, budgets }
-        });
+        let own = Part { key: key.clone(), returns, starts, reports, demand: of_demand, budgets };
+        let parts =
+            scopes.iter().map(|ScopeSlots { name, returns, starts, demand, budgets, reports }| {
+                let demand = demand.as_ref().map(|(limits, class)| (limits, *class));
+                Part { key: key.with_scope(name), returns, starts, reports, demand, budgets }
+            });
         let parts: Vec<_> = parts.collect();
         let mut connection = self.open(owner, &own);
         let mut tallies: Vec<_> = parts.iter().map(|part| self.open(owner, part)).collect();
@@ -166,7 +175,7 @@ impl Ledger {
     fn open(&mut self, owner: Incarnation, part: &Part<'_>) -> Tally {
         let stamp = self.now;
         self.change_account(&part.key, |account, rules| {
-            account.report(owner, part.returns, part.starts, stamp);
+            account.report(owner, part.returns, part.starts, part.reports, stamp);
             let prepare = |(limits, _)| account.prepare(limits, rules, stamp).err();
             let (closed_until, limiter) = (part.demand.and_then(prepare), &mut account.limiter);
             for (limit, budget) in part.budgets {

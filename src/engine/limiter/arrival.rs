@@ -1,21 +1,42 @@
 //! When the calls of a charge have reached the platform at the latest.
 //!
-//! A call has arrived one guard after its start, and also when it has returned. A window counts a
-//! charge for its length plus [`RateLimit::guard`], so a charge whose calls arrive sooner or later
-//! than that counts from an earlier or later time.
+//! One rule keeps the limit at the platform: **a slot counts from the latest time at which its call
+//! can arrive.** Without a report, that time is the end of the delivery bound plus the longest
+//! guard. A [`CallsReport`] proves an earlier time for the calls that it covers. No report moves a
+//! slot to a later time, so a report that is late, lost or repeated cannot exceed a limit.
 //!
-//! A whole charge counts by its slowest call, up to the steady guard
-//! ([`RateLimit::longest_guard`]). Calls that the owner has found [`Delayed`] count for longer, and
-//! apart from the rest of their charge, so that one slow call does not hold back a thousand slots.
+//! A window counts each unit for its length plus [`RateLimit::guard`], so a call that arrives
+//! sooner or later than that counts from an earlier or later time.
 
+use std::ops::Range;
 use std::time::Duration;
 
-use super::sliding_window::{SHORT_WINDOW, Split};
 use super::{LimitEntry, LimitState, Limiter};
 use crate::cost::Cost;
 use crate::grant::Charge;
 use crate::rate::RateLimit;
 use crate::time::{LedgerTime, LedgerTimeLine};
+
+/// What is known so far about the calls of one charge.
+///
+/// Each time is the highest of all calls that were reported until now. A report therefore includes
+/// all earlier reports of its charge, and never claims an earlier time than they did.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
+pub struct CallsReport {
+    /// The charge.
+    pub charge: Charge,
+    /// The age of the grant whose call started last, counted from the proposal of the charge. The
+    /// charge was stamped after its proposal, so these calls had started by `charge.stamp + age`.
+    pub age: Duration,
+    /// When the calls had returned, if any of them has reported its duration.
+    pub returned: Option<Returned>,
+    /// By how much a call was slower than the calls of its connection usually are. This time is
+    /// added to the steady guard ([`RateLimit::longest_guard`]).
+    pub excess: Duration,
+    /// The cost of the slots that this report does not cover. They go on counting as before.
+    pub unreported: Cost,
+}
 
 /// What the callers of a charge have reported about the ends of their calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -27,29 +48,17 @@ pub struct Returned {
     pub is_complete: bool,
 }
 
-/// Calls of a charge that took longer than the calls of their connection usually do.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
-pub struct Delayed {
-    /// An upper bound of what these calls cost together.
-    pub cost: Cost,
-    /// By how much they may have been delayed. This is added to the steady guard.
-    pub excess: Duration,
-}
-
 /// What the windows and buckets of a call need to know about its duration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct GuardTimes {
     /// The longest guard that any limit can give to the call.
     longest_guard: Duration,
-    /// The latest time for the report, which must arrive while the charge counts in every window.
+    /// The latest time for the report, after which it could no longer shorten the guard of every
+    /// window.
     /// Zero for a bucket, which does not refill until it knows the start.
     report_deadline: Duration,
-    /// The longest duration that counts fully even if the call is not [`Delayed`].
+    /// The longest duration that counts fully, however slow the other calls are.
     pub covered: Duration,
-    /// The steady guard of long windows, which move a charge to their history soon after its
-    /// delivery bound. Only a [`Delayed`] report can still extend the charge there.
-    pub long_window_guard: Duration,
     /// The shortest window.
     pub window: Duration,
     /// Whether an upstream states a guard, which counts in full even after the response has begun.
@@ -66,7 +75,6 @@ impl GuardTimes {
             longest_guard: if is_bucket { Duration::ZERO } else { limit.delayed_guard() },
             report_deadline: if is_bucket { Duration::ZERO } else { window / 2 },
             covered: steady.unwrap_or(Duration::MAX),
-            long_window_guard: steady.filter(|_| limit.span() > SHORT_WINDOW).unwrap_or_default(),
             window,
             has_fixed_guard: limit.issuer().is_some() && limit.configured_guard().is_some(),
         }
@@ -84,7 +92,6 @@ impl GuardTimes {
             longest_guard: self.longest_guard.max(other.longest_guard),
             report_deadline: self.report_deadline.min(other.report_deadline),
             covered: self.covered.min(other.covered),
-            long_window_guard: self.long_window_guard.max(other.long_window_guard),
             window: self.window.min(other.window),
             has_fixed_guard: self.has_fixed_guard || other.has_fixed_guard,
         }
@@ -92,60 +99,42 @@ impl GuardTimes {
 }
 
 impl Limiter {
-    /// Records that the calls of a charge started at most `age` after its stamp. The charge then
-    /// counts from there, and not from the latest allowed start.
-    pub fn record_start(&mut self, charge: Charge, age: Duration) {
-        self.record_calls(charge, age, None);
+    /// Counts new charges for their longest guard until [`Limiter::record_report`] shortens that.
+    /// Otherwise they follow the rules of ledger levels up to 11.
+    #[inline]
+    pub const fn count_by_call(&mut self) {
+        self.counts_by_call = true;
     }
 
-    /// As [`Limiter::record_start`], with what is known about the ends of the calls.
-    pub fn record_calls(&mut self, charge: Charge, age: Duration, returned: Option<Returned>) {
-        let latest = charge.counted_from();
-        let started = latest.min(charge.stamp + age);
+    /// Counts the reported calls of a charge from their latest possible arrival.
+    ///
+    /// A bucket refills from one time for a whole charge, so it takes only the last report.
+    pub fn record_report(&mut self, now: LedgerTime, report: &CallsReport) {
+        let CallsReport { charge, age, returned, excess, unreported } = *report;
+        let started = charge.counted_from().min(charge.stamp + age);
         for entry in self.all_mut() {
-            match returned.filter(|_| !entry.limit.algorithm().is_bucket()) {
-                None => entry.state.record_start(charge.stamp, latest, started),
-                Some(Returned { by, is_complete }) => {
-                    let from = counts_from(&entry.limit, started, charge.stamp + by, is_complete);
-                    entry.state.move_charge(charge.stamp, latest, from);
+            let limit = &entry.limit;
+            match &mut entry.state {
+                LimitState::Window(window) => {
+                    let from = returned.map_or(started, |Returned { by, is_complete }| {
+                        let guard = limit.longest_guard().saturating_add(excess);
+                        let guard = guard.min(limit.delayed_guard());
+                        counts_from(limit, started..charge.stamp + by, guard, is_complete)
+                    });
+                    window.report(now, charge.stamp, from, limit.amount_of(unreported));
                 }
+                LimitState::Bucket(bucket) if unreported == Cost::ZERO => {
+                    bucket.record_start(charge.stamp, started);
+                }
+                LimitState::Bucket(_) | LimitState::Quota(_) => {}
             }
         }
     }
 
-    /// As [`Limiter::record_calls`], but only where the charge then counts for longer.
-    pub(crate) fn postpone_calls(&mut self, charge: Charge, age: Duration, returned_by: Duration) {
-        let latest = charge.counted_from();
-        let started = latest.min(charge.stamp + age);
-        for entry in self.all_mut().filter(|entry| !entry.limit.algorithm().is_bucket()) {
-            let from = counts_from(&entry.limit, started, charge.stamp + returned_by, false);
-            if from > latest {
-                entry.state.move_charge(charge.stamp, latest, from);
-            }
-        }
-    }
-
-    /// Counts some calls of a charge for longer than the steady guard. They started when the charge
-    /// had the age `age`. Call [`Limiter::record_calls`] for the whole charge first.
-    pub(crate) fn record_delay(
-        &mut self,
-        charge: Charge,
-        age: Duration,
-        returned: Returned,
-        delayed: Delayed,
-    ) {
-        for entry in self.all_mut().filter(|entry| entry.limit.configured_guard().is_none()) {
-            let (limit, amount) = (entry.limit, entry.amount(delayed.cost));
-            let LimitState::Window(window) = &mut entry.state else { continue };
-            let guard = limit.longest_guard().saturating_add(delayed.excess);
-            let arrived = (charge.stamp + returned.by + limit.drift())
-                .min(charge.stamp + age + guard.min(limit.delayed_guard()));
-            let from = arrived.saturating_sub(limit.guard());
-            // A refund of tokens must find all that is left of its charge in one run.
-            let split =
-                if limit.dimension().is_estimated() { Split::Never } else { Split::Allowed };
-            window.postpone(charge.stamp, amount, from, split);
-        }
+    /// Until when a charge counts against any limit if its calls are never reported.
+    pub(crate) fn counts_unreported_until(&self, charge: Charge) -> LedgerTime {
+        let spans = self.all().map(|entry| entry.limit.span() + entry.limit.unreported_guard());
+        charge.counted_from() + spans.max().unwrap_or_default()
     }
 
     /// `None` if no limit has a use for reports of calls.
@@ -156,6 +145,31 @@ impl Limiter {
 }
 
 impl LimitEntry {
+    /// Counts `amount` of a charge whose calls are not reported yet.
+    #[inline]
+    pub(super) fn charge_unreported(&mut self, charge: Charge, amount: u32) {
+        match &mut self.state {
+            // Without a delivery bound, callers report nothing.
+            LimitState::Window(window) if !charge.delivery.is_zero() => {
+                let from = charge.counted_from() + self.limit.unreported_guard();
+                window.charge_unreported(charge.stamp, from, amount);
+            }
+            state @ (LimitState::Window(_) | LimitState::Bucket(_) | LimitState::Quota(_)) => {
+                state.charge(charge.stamp, charge.counted_from(), amount);
+            }
+        }
+    }
+
+    /// As [`LimitState::earliest`], but assumes that the calls in flight will be reported.
+    pub(super) fn earliest(&self, now: LedgerTime, ahead: u64, amount: u64) -> Option<LedgerTime> {
+        match &self.state {
+            LimitState::Window(window) => {
+                window.earliest_after_reports(now, ahead, amount, self.limit.unreported_guard())
+            }
+            LimitState::Bucket(_) | LimitState::Quota(_) => self.state.earliest(now, ahead, amount),
+        }
+    }
+
     /// Its charges for a new limit with a shorter guard, if they may count from too early for that.
     pub(super) fn postponed_for(&self, new: &RateLimit) -> Option<LimitState<LedgerTimeLine>> {
         let LimitState::Window(window) = &self.state else { return None };
@@ -164,10 +178,12 @@ impl LimitEntry {
     }
 }
 
-fn counts_from(
+/// The time from which a window counts a call that has run during `call`, and that has arrived
+/// within `guard` of its start.
+pub(super) fn counts_from(
     limit: &RateLimit,
-    started: LedgerTime,
-    returned: LedgerTime,
+    call: Range<LedgerTime>,
+    guard: Duration,
     is_complete: bool,
 ) -> LedgerTime {
     // A charge that may still be refunded must not count from before its stamp: see the proof in
@@ -175,7 +191,6 @@ fn counts_from(
     let may_shorten = is_complete && !limit.dimension().is_estimated();
     // The default guard stays in any case, also for a function that returns before its call.
     let least = if may_shorten { limit.guard().min(limit.default_guard()) } else { limit.guard() };
-    let arrived =
-        (returned + limit.drift()).max(started + least).min(started + limit.longest_guard());
+    let arrived = (call.end + limit.drift()).max(call.start + least).min(call.start + guard);
     arrived.saturating_sub(limit.guard())
 }

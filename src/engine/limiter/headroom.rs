@@ -59,11 +59,11 @@ impl LimitEntry {
         });
         let reported = reported.unwrap_or(LedgerTime::END);
         if !self.is_lowered() {
-            return Some(self.state.earliest(start, before, amount)?.min(reported));
+            return Some(self.earliest(start, before, amount)?.min(reported));
         }
         // No call takes longer than all of a count that a reading has lowered.
         let most = self.count().saturating_mul(calls as u64).saturating_add(kept);
-        let at = self.state.earliest(start, before.min(most), amount)?;
+        let at = self.earliest(start, before.min(most), amount)?;
         Some(at.min(reported).min(self.stops_until(start, self.amount(cost), niceness)))
     }
 }

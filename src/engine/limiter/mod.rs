@@ -9,6 +9,7 @@ mod availability;
 mod bucket;
 mod budget;
 mod declare;
+mod delivery;
 mod fill_level;
 mod following;
 mod gcra;
@@ -30,15 +31,17 @@ mod spare_room;
 mod token_bucket;
 mod transfer;
 mod unconfirmed_charges;
+mod whole_charges;
 
 use std::time::Duration;
 
 pub(crate) use self::arrival::GuardTimes;
-pub use self::arrival::{Delayed, Returned};
+pub use self::arrival::{CallsReport, Returned};
 pub use self::availability::Availability;
 pub use self::bucket::Bucket;
 pub(crate) use self::budget::{Authority, Room, left_to_others};
 pub use self::budget::{Budget, BudgetReport};
+pub(crate) use self::delivery::DeliveryBounds;
 pub use self::following::Budgets;
 use self::holds::Holds;
 pub use self::limit_state::LimitState;
@@ -50,6 +53,7 @@ pub use self::reservation::{MILLION, Reservation, Share};
 pub use self::schedule::{ScheduleError, ScheduledCall, grant_times};
 pub use self::sliding_window::{MAX_RUNS, SlidingWindow};
 pub use self::transfer::{Counted, LimitCharges, MAX_COUNTED, MAX_REMAINING, Standing};
+pub use self::whole_charges::Delayed;
 use crate::cost::Cost;
 #[cfg(feature = "serde")]
 use crate::format::Since;
@@ -125,6 +129,9 @@ pub struct Limiter {
     /// See [`Limiter::use_newest_rules`].
     #[cfg_attr(feature = "serde", serde(default, with = "Since::<14>"))]
     has_newest_rules: bool,
+    /// See [`Limiter::count_by_call`].
+    #[cfg_attr(feature = "serde", serde(default, with = "Since::<19>"))]
+    counts_by_call: bool,
 }
 
 impl Limiter {
@@ -214,10 +221,15 @@ impl Limiter {
 
     /// Charges `cost` to every limit. The caller has checked [`Limiter::available`].
     pub fn charge(&mut self, charge: Charge, cost: Cost) {
+        let counts_by_call = self.counts_by_call;
         for entry in self.all_mut() {
             let amount = entry.charged_amount(cost);
             entry.end_overflow(charge.stamp);
-            entry.state.charge(charge.stamp, charge.counted_from(), amount);
+            if counts_by_call {
+                entry.charge_unreported(charge, amount);
+            } else {
+                entry.state.charge(charge.stamp, charge.counted_from(), amount);
+            }
             entry.counts_since = entry.counts_since.min(charge.stamp);
             if let Some(budget) = &mut entry.budget {
                 budget.charge(charge.stamp, amount);
@@ -297,8 +309,8 @@ impl Limiter {
         self.entries.iter().map(LimitEntry::expires_at).fold(self.empty_at(), LedgerTime::max)
     }
 
-    /// The latest time until which a charge counts against any limit. In a bucket it may have
-    /// leaked before.
+    /// Until when a charge counts against any limit if its calls start at the delivery bound and
+    /// arrive promptly. In a bucket it may have leaked before.
     #[must_use]
     pub fn counts_until(&self, charge: Charge) -> LedgerTime {
         let longest = self.all().map(|entry| entry.limit.span()).max().unwrap_or_default();
@@ -312,30 +324,6 @@ impl Limiter {
         let leased = self.reservation.as_ref().map(|reservation| reservation.until + longest());
         let until = self.paused_until.max(leased.unwrap_or_default()).max(self.held_until());
         self.all().map(LimitEntry::empty_at).fold(until, LedgerTime::max)
-    }
-
-    /// The delivery bound for a new charge: the shortest bound of the limits, or `slowness` if
-    /// deliveries take longer. A call must start in the first half of its lease.
-    ///
-    /// Zero if every limit has a bound of zero. Such a bound is not enforced.
-    #[must_use]
-    pub fn delivery_bound(&self, slowness: Duration) -> Duration {
-        self.widened_delivery_bound(slowness, 1)
-    }
-
-    /// As [`Limiter::delivery_bound`], with each default bound multiplied by `factor`.
-    pub(crate) fn widened_delivery_bound(&self, slowness: Duration, factor: u32) -> Duration {
-        let bounds = self.entries.iter().map(|LimitEntry { limit, .. }| {
-            limit.configured_delivery_bound().unwrap_or_else(|| limit.delivery_bound() * factor)
-        });
-        let Some(bound) = bounds.filter(|bound| !bound.is_zero()).min() else {
-            return Duration::ZERO;
-        };
-        if slowness <= bound && factor == 1 {
-            return bound;
-        }
-        let longest = self.lease().map_or(MAX_DELIVERY, |lease| MAX_DELIVERY.min(lease / 2));
-        slowness.max(bound).min(longest)
     }
 
     /// The longest guard of the limits.

@@ -17,6 +17,10 @@
 //! `x`. Then `used(x)` becomes `used(s) - r`. That is at least `real(s) - r`, which is at least
 //! `real(x)`, because the `r` units count from `p` and not from `x`. So the bound still holds after
 //! the refund.
+//!
+//! [`reports`] explains how a charge is split into several runs when its calls are reported.
+
+mod reports;
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -24,6 +28,8 @@ use std::time::Duration;
 use super::availability::Availability;
 use super::history::History;
 use crate::fault::Fault;
+#[cfg(feature = "serde")]
+use crate::format::Since;
 use crate::growth::reserve_one;
 use crate::time::{Moment, Nanos, TimeLine, nanos_of};
 
@@ -31,7 +37,7 @@ use crate::time::{Moment, Nanos, TimeLine, nanos_of};
 pub const MAX_RUNS: usize = 1536;
 
 /// Windows up to this length free their memory soon and may use more of it.
-pub(super) const SHORT_WINDOW: Duration = Duration::from_secs(60);
+const SHORT_WINDOW: Duration = Duration::from_secs(60);
 
 /// The memory limits of a window.
 struct Bounds {
@@ -84,13 +90,23 @@ pub struct SlidingWindow<L: TimeLine> {
     history: Option<Box<History>>,
     /// The sum of `runs` and `history`.
     used: u64,
+    /// Whether a charge may consist of several runs. See [`reports`].
+    #[cfg_attr(feature = "serde", serde(default, with = "Since::<19>"))]
+    splits_charges: bool,
 }
 
 impl<L: TimeLine> SlidingWindow<L> {
     /// An empty window. A charge counts for `span`, excluding the end.
     #[must_use]
     pub fn new(count: u32, span: Duration) -> Self {
-        Self { count, span: span.into(), runs: VecDeque::new(), history: None, used: 0 }
+        Self {
+            count,
+            span: span.into(),
+            runs: VecDeque::new(),
+            history: None,
+            used: 0,
+            splits_charges: false,
+        }
     }
 
     /// This window with other parameters and the charges that still count at `now`. If the span gets
@@ -150,9 +166,20 @@ impl<L: TimeLine> SlidingWindow<L> {
     /// The first time from `now` on at which at most `allowed_used` units count.
     #[inline]
     pub(super) fn falls_to(&self, now: Moment<L>, allowed_used: u64) -> Moment<L> {
+        self.falls_with(self.runs(), now, allowed_used)
+    }
+
+    /// As [`SlidingWindow::falls_to`], if the units count from the times of `runs`.
+    #[inline]
+    fn falls_with(
+        &self,
+        runs: impl Iterator<Item = (Moment<L>, u64)>,
+        now: Moment<L>,
+        allowed_used: u64,
+    ) -> Moment<L> {
         let mut used = self.used;
         let mut available_at = now;
-        for (from, amount) in self.runs() {
+        for (from, amount) in runs {
             let leaves_at = from + self.span();
             // Skip charges that expired by `now` and were not dropped yet.
             if leaves_at > now && used <= allowed_used {
@@ -169,16 +196,26 @@ impl<L: TimeLine> SlidingWindow<L> {
     /// limit.
     #[must_use]
     pub fn earliest(&self, now: Moment<L>, ahead: u64, amount: u64) -> Option<Moment<L>> {
+        self.earliest_by(now, ahead, amount, |allowed_used| self.falls_to(now, allowed_used))
+    }
+
+    /// As [`SlidingWindow::earliest`]. `falls_to` takes the place of [`SlidingWindow::falls_to`].
+    #[inline]
+    fn earliest_by(
+        &self,
+        now: Moment<L>,
+        ahead: u64,
+        amount: u64,
+        falls_to: impl FnOnce(u64) -> Moment<L>,
+    ) -> Option<Moment<L>> {
         let count = u64::from(self.count);
         if amount > count {
             return None;
         }
         let total = ahead.saturating_add(amount);
         let full_spans = total.saturating_sub(1) / count;
-        let first = match self.check(now, total - full_spans * count) {
-            Availability::Ready | Availability::Never => now,
-            Availability::NotBefore(at) => at,
-        };
+        let in_first_span = total - full_spans * count;
+        let first = if in_first_span == 0 { now } else { falls_to(count - in_first_span) };
         let wait = nanos_of(self.span()).saturating_mul(full_spans);
         Some(first + Duration::from_nanos(wait))
     }
@@ -201,7 +238,11 @@ impl<L: TimeLine> SlidingWindow<L> {
         }
         self.used += amount;
         self.insert(Run { from: self.counts_from(from), charged_at: now, amount, refundable });
-        self.move_to_history(now);
+        if self.splits_charges {
+            self.move_reported_to_history(now);
+        } else {
+            self.move_to_history(now);
+        }
     }
 
     fn insert(&mut self, run: Run<L>) {
@@ -292,22 +333,19 @@ impl<L: TimeLine> SlidingWindow<L> {
         history.add(charges, Bounds::of(span).history_bytes);
     }
 
-    /// The index of a charge that [`SlidingWindow::move_charge`] has moved out of its usual range.
+    /// The index of the last run of a charge, wherever that run has been moved.
     fn find_moved(&self, charged_at: Moment<L>) -> Option<usize> {
         self.runs.iter().rposition(|run| run.charged_at == charged_at && run.refundable > 0)
     }
 
     /// The times from which units count, and how many, in order.
     pub(super) fn runs(&self) -> impl Iterator<Item = (Moment<L>, u64)> + '_ {
+        merged(self.history_runs(), self.runs.iter().map(|run| (run.from, run.amount)))
+    }
+
+    fn history_runs(&self) -> impl Iterator<Item = (Moment<L>, u64)> + '_ {
         let history = self.history.iter().flat_map(|history| history.iter());
-        let mut history =
-            history.map(|(from, amount)| (Moment::from_nanos(from), amount)).peekable();
-        let mut runs = self.runs.iter().map(|run| (run.from, run.amount)).peekable();
-        std::iter::from_fn(move || match (history.peek(), runs.peek()) {
-            (Some((earlier, _)), Some((run, _))) if earlier <= run => history.next(),
-            (_, Some(_)) => runs.next(),
-            (_, None) => history.next(),
-        })
+        history.map(|(from, amount)| (Moment::from_nanos(from), amount))
     }
 
     /// Refunds up to `amount` of the charge that was made at `charged_at` to count from `latest`
@@ -321,6 +359,9 @@ impl<L: TimeLine> SlidingWindow<L> {
         amount: u32,
     ) -> u32 {
         self.prune(now);
+        if self.splits_charges {
+            return self.refund_split(now, charged_at, amount);
+        }
         let (mut left, expires_at) = (u64::from(amount), charged_at + self.span());
         let moved = || (amount > 0).then(|| self.find_moved(charged_at)).flatten();
         if let Some(index) = self.find(charged_at, latest).or_else(moved) {
@@ -413,6 +454,20 @@ impl<L: TimeLine> SlidingWindow<L> {
             self.add_to_history(&charges);
         }
     }
+}
+
+/// Merges two sequences of times and amounts that are in the order of time.
+fn merged<L: TimeLine>(
+    one: impl Iterator<Item = (Moment<L>, u64)>,
+    other: impl Iterator<Item = (Moment<L>, u64)>,
+) -> impl Iterator<Item = (Moment<L>, u64)> {
+    let mut one = one.peekable();
+    let mut other = other.peekable();
+    std::iter::from_fn(move || match (one.peek(), other.peek()) {
+        (Some((earlier, _)), Some((later, _))) if earlier <= later => one.next(),
+        (_, Some(_)) => other.next(),
+        (_, None) => one.next(),
+    })
 }
 
 #[cfg(test)]

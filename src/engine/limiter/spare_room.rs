@@ -11,8 +11,8 @@ impl Limiter {
     /// Whether less than a sixteenth of every window is used at `now`.
     ///
     /// Reports may then wait for the ends of their calls, and the connection may leave memory before
-    /// the ledger knows its last starts. That wastes at most a sixteenth of each limit for a
-    /// delivery bound.
+    /// the ledger knows its last calls. That wastes at most a sixteenth of each limit for the
+    /// delivery bound and the longest guard.
     pub fn is_lightly_used(&mut self, now: LedgerTime) -> bool {
         self.entries.iter_mut().filter(|entry| entry.limit.is_window()).all(|entry| {
             let count = entry.count();

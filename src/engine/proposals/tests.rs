@@ -14,7 +14,12 @@ fn epoch(index: u64) -> Epoch {
 }
 
 fn pending(key: &str, inbox: u8) -> PendingProposal<u8> {
-    let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: None };
+    let action = Action::Slots {
+        returns: Vec::new(),
+        starts: Vec::new(),
+        reports: Vec::new(),
+        demand: None,
+    };
     let key = ConnectionKey::new("test", key).unwrap();
     let proposal = Proposal { epoch: epoch(1), key, action };
     PendingProposal { proposal, proposed_at: Timestamp::from_nanos(5), inbox }

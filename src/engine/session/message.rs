@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::worker::WorkerId;
 use crate::acquire_request::AcquireRequest;
 use crate::grant::{Attempt, CallReport, Epoch, RequestId};
 use crate::key::ConnectionKey;
@@ -71,6 +72,8 @@ pub struct RoutedAcquire {
     pub patience: PatienceLeft,
     /// The ticket by which it has its place.
     pub ticket: Option<Box<Ticket>>,
+    /// The worker that starts the call, if the router watches one.
+    pub worker: Option<WorkerId>,
 }
 
 impl RoutedAcquire {
@@ -93,6 +96,7 @@ impl RoutedAcquire {
             began_at,
             patience: PatienceLeft::of(request.patience, now),
             ticket: request.ticket.clone(),
+            worker: None,
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Tracks whether the router at the other end of a session is responsive.
+//! Tracks whether the router or the worker at the other end of a session is responsive.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -9,7 +9,7 @@ use crate::time::Timestamp;
 /// Shorter silences are ignored, because timers and a busy machine cause them too.
 const MIN_SILENCE: Duration = Duration::from_millis(4);
 
-/// When a router was last heard from. Written by its session, and read by the owners.
+/// When a router or a worker was last heard from. Written by its session, and read by the owners.
 #[derive(Debug)]
 pub struct Presence {
     last_contact_nanos: AtomicU64,
@@ -34,15 +34,21 @@ impl Presence {
         self.was_reported_absent.swap(false, Ordering::SeqCst)
     }
 
+    /// Counts the silence from `now` on, although no message has arrived.
+    pub(super) fn restart(&self, now: Timestamp) {
+        self.last_contact_nanos.fetch_max(now.as_nanos(), Ordering::SeqCst);
+    }
+
+    #[inline]
+    pub(super) fn last_contact(&self) -> Timestamp {
+        Timestamp::from_nanos(self.last_contact_nanos.load(Ordering::SeqCst))
+    }
+
     /// Whether the router has sent something within `silence`. If not, the next
     /// [`Self::record_contact`] returns `true`.
     pub fn is_present(&self, now: Timestamp, silence: Duration) -> bool {
         let silence = silence.max(MIN_SILENCE);
-        let is_recent = || {
-            let last_contact =
-                Timestamp::from_nanos(self.last_contact_nanos.load(Ordering::SeqCst));
-            now.saturating_since(last_contact) <= silence
-        };
+        let is_recent = || now.saturating_since(self.last_contact()) <= silence;
         if is_recent() || Fault::PresenceNeverEnds.is_planted() {
             return true;
         }

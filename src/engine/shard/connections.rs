@@ -309,9 +309,22 @@ mod tests {
     use crate::limiter::Limiter;
     use crate::rate::{Limits, Niceness, RateLimit};
     use crate::terms::{JobCall, Terms};
-    use crate::throttle::{Acquire, Patience, ThrottleConfig};
+    use crate::throttle::{Acquire, Patience, ThrottleConfig, Workers};
 
     const NOW: Now = Now { local: Timestamp::ZERO, ledger: LedgerTime::ZERO };
+
+    /// A reply is whether its caller is present.
+    struct ByReply;
+
+    impl Workers<bool> for ByReply {
+        fn is_present(&self, reply: &bool, _: Duration) -> bool {
+            *reply
+        }
+
+        fn lateness(&self, _: &bool) -> Duration {
+            Duration::ZERO
+        }
+    }
 
     /// Adds a connection with one request whose caller is silent, and one whose caller is present.
     fn add(connections: &mut Connections<bool>, name: &str) -> ConnectionKey {
@@ -341,7 +354,7 @@ mod tests {
         connections.change(NOW, &key, |connection| {
             let throttle = connection.throttle_mut();
             throttle.acquire(NOW, acquire(false), config, &mut sequence, &mut effects);
-            throttle.poll(NOW, Duration::ZERO, &mut sequence, &mut effects, |reply, _| *reply);
+            throttle.poll(NOW, Duration::ZERO, &mut sequence, &mut effects, &ByReply);
             throttle.acquire(NOW, acquire(true), config, &mut sequence, &mut effects);
         });
         connections.schedule(NOW, &key);

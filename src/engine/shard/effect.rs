@@ -6,18 +6,29 @@ use std::time::Duration;
 use crate::grant::{Charge, Epoch, Grant, GrantNumber, NodeId, RequestId};
 use crate::hold::HoldId;
 use crate::key::ConnectionKey;
-use crate::ledger::{Adjustment, Policies, Proposal, Verdict};
+use crate::ledger::{Policies, Proposal, Verdict};
 use crate::limiter::Limiter;
 use crate::rate::RateLimit;
 use crate::ring::Ring;
 use crate::scope::Scoping;
-use crate::throttle::Refusal;
+use crate::throttle::{Refusal, Workers};
 use crate::time::{LedgerTime, Timestamp};
 
 /// Where the outcome of an acquire is sent.
 pub trait ReplyChannel {
-    /// Whether the recipient was heard from within `silence`, so that a slot would arrive in time.
+    /// Whether the recipient's router was heard from within `silence`, so that a slot would arrive
+    /// in time.
     fn is_present(&self, now: Timestamp, silence: Duration) -> bool;
+
+    /// Whether the worker behind that router was heard from within `silence`.
+    fn is_worker_present(&self, _now: Timestamp, _silence: Duration) -> bool {
+        true
+    }
+
+    /// The usual lateness of that worker. Zero for a prompt worker.
+    fn lateness(&self) -> Duration {
+        Duration::ZERO
+    }
 
     /// Whether the recipient is gone.
     fn is_closed(&self) -> bool;
@@ -25,6 +36,22 @@ pub trait ReplyChannel {
     /// The node of the recipient, if it is another one than the owner's.
     fn remote_node(&self) -> Option<NodeId> {
         None
+    }
+}
+
+/// The workers of reply channels at one moment.
+pub(super) struct WorkersAt(pub Timestamp);
+
+impl<T: ReplyChannel> Workers<T> for WorkersAt {
+    #[inline]
+    fn is_present(&self, reply: &T, bound: Duration) -> bool {
+        // The other half of the bound is for the way from the router to the worker.
+        reply.is_present(self.0, bound / 2) && reply.is_worker_present(self.0, bound)
+    }
+
+    #[inline]
+    fn lateness(&self, reply: &T) -> Duration {
+        reply.lateness()
     }
 }
 
@@ -88,8 +115,6 @@ pub enum Effect<T> {
         /// The hold.
         id: HoldId,
     },
-    /// Send these reports of slow calls to the new owner of their connection.
-    ReportCalls(Vec<(ConnectionKey, Adjustment)>),
     /// Report that callers declare different limits for this connection.
     LimitsDiffer {
         /// The connection.

@@ -37,6 +37,7 @@ pub use self::callers::{CallerReport, HolderReport};
 use self::changes::LimiterChange;
 use self::connections::{Connections, LoadedConnection};
 use self::departures::Departures;
+use self::effect::WorkersAt;
 pub use self::effect::{Effect, NodeView, ProposalResult, ReplyChannel, StartedCall};
 use self::graces::Graces;
 use self::loading::Loader;
@@ -56,8 +57,8 @@ use crate::limiter::Reservation;
 use crate::reading::{ReadingOutcome, Report};
 use crate::scope::Scoping;
 use crate::throttle::{
-    Acquire, Effect as ThrottleEffect, LatestStart, LedgerClock, Now, Refusal, SlowestDelivery,
-    Throttle, ThrottleConfig,
+    Acquire, Effect as ThrottleEffect, LedgerClock, Now, Refusal, SlowestDelivery, Throttle,
+    ThrottleConfig,
 };
 use crate::time::{LedgerTime, Timestamp};
 
@@ -95,7 +96,6 @@ pub struct Shard<T> {
     sequence: Sequence,
     ledger_clock: LedgerClock,
     slowest: SlowestDelivery,
-    latest_start: LatestStart,
     callers: Callers,
     outbox: Outbox<T>,
 }
@@ -115,7 +115,6 @@ impl<T: ReplyChannel> Shard<T> {
             sequence: config.sequence,
             ledger_clock: config.ledger_clock,
             slowest: SlowestDelivery::default(),
-            latest_start: LatestStart::default(),
             callers: Callers::new(config.id.node),
             outbox: Outbox::new(),
         }
@@ -196,9 +195,16 @@ impl<T: ReplyChannel> Shard<T> {
                 Verdict::Moved { epoch } => self.ownership.ledger_is_at(*epoch),
             }
             let now = self.ledger_clock.now(local);
-            let present = |reply: &T, silence| reply.is_present(local, silence);
+            let slowest = self.slowest.get(local);
             self.update(now, &key, |throttle, sequence, throttle_effects| {
-                throttle.verdict(now, &verdict, sequence, throttle_effects, present)
+                throttle.verdict(
+                    now,
+                    slowest,
+                    &verdict,
+                    sequence,
+                    throttle_effects,
+                    &WorkersAt(local),
+                )
             });
         }
     }
@@ -272,16 +278,13 @@ impl<T: ReplyChannel> Shard<T> {
             let Some(key) = calls.first().map(|call| &call.key) else { continue };
             let may_propose = self.connections.change(now, key, |connection| {
                 let throttle = connection.throttle_mut();
-                let (guard, mut has_changed) = (throttle.limiter().guard(), false);
-                for &StartedCall { charge, grant_number, mut age, duration, .. } in calls {
-                    if throttle.awaits_prompt_start(charge) {
-                        age = self.latest_start.observe(local, age, charge.delivery, guard);
-                    }
+                let mut has_changed = false;
+                for &StartedCall { charge, grant_number, age, duration, .. } in calls {
                     let report = CallReport { age, duration };
                     has_changed |= throttle.reported(now, charge, grant_number, report);
                 }
                 // With a proposal in flight, the connection is updated when its verdict arrives.
-                has_changed && !throttle.has_proposal_in_flight() && !throttle.queue().is_empty()
+                has_changed && !throttle.has_proposal_in_flight() && throttle.awaits_reports()
             });
             if may_propose == Some(true) {
                 self.poll(now, key);
@@ -547,10 +550,9 @@ impl<T: ReplyChannel> Shard<T> {
     fn sweep_suspended(&mut self, now: Now) {
         let Some(keys) = self.sweeps.step_suspended(self.connections.suspended()) else { return };
         let slowest = self.slowest.get(now.local);
-        let present = |reply: &T, silence| reply.is_present(now.local, silence);
         for key in keys {
             self.update(now, &key, |throttle, sequence, _| {
-                throttle.recall(now, slowest, sequence, present)
+                throttle.recall(now, slowest, sequence, &WorkersAt(now.local))
             });
         }
     }
@@ -581,10 +583,9 @@ impl<T: ReplyChannel> Shard<T> {
                 return true;
             }
             let (throttle, slowest) = (connection.throttle_mut(), self.slowest.get(now.local));
-            let present = |reply: &T, silence| reply.is_present(now.local, silence);
             if is_current
                 && let Some(action) =
-                    throttle.poll(now, slowest, &mut self.sequence, effects, present)
+                    throttle.poll(now, slowest, &mut self.sequence, effects, &WorkersAt(now.local))
             {
                 self.outbox.push(Effect::Propose(Proposal { epoch, key: key.clone(), action }));
             }
@@ -594,8 +595,7 @@ impl<T: ReplyChannel> Shard<T> {
             None => return false,
             Some(true) => {
                 self.report_moved();
-                self.connections
-                    .change(now, key, |it| self.outbox.pass_on(now, key, it.throttle_mut()));
+                self.connections.change(now, key, |it| self.outbox.pass_on(key, it.throttle()));
                 if let Some(rest) = self.connections.hand_over(key, self.outbox.of_throttle()) {
                     self.departures.add(key, rest);
                 }

@@ -5,9 +5,8 @@ use super::{Effect, ReplyChannel};
 use crate::fault::Fault;
 use crate::hold::HoldId;
 use crate::key::ConnectionKey;
-use crate::ledger::Adjustment;
 use crate::scope::ScopeName;
-use crate::throttle::{self, Now, Refusal, Throttle};
+use crate::throttle::{self, Refusal, Throttle};
 
 /// Effects in the order in which they must be performed.
 #[derive(Debug)]
@@ -35,7 +34,7 @@ impl<T> Outbox<T> {
 
     /// Tells the next owner of a connection what the ledger does not know yet. The verdict on a
     /// proposal in flight can add to that, so nothing happens before the verdict.
-    pub(super) fn pass_on(&mut self, now: Now, key: &ConnectionKey, throttle: &mut Throttle<T>) {
+    pub(super) fn pass_on(&mut self, key: &ConnectionKey, throttle: &Throttle<T>) {
         if throttle.has_proposal_in_flight() {
             return;
         }
@@ -43,11 +42,6 @@ impl<T> Outbox<T> {
             |scope: Option<&ScopeName>| scope.map_or_else(|| key.clone(), |it| key.with_scope(it));
         for (scope, id) in throttle.unreturned_holds() {
             self.end_hold(account(scope), id);
-        }
-        let starts = throttle.abandon_calls(now);
-        if !starts.is_empty() {
-            let report = |(scope, start)| (account(scope), Adjustment::Report(start));
-            self.push(Effect::ReportCalls(starts.into_iter().map(report).collect()));
         }
     }
 

@@ -15,7 +15,7 @@ use super::supply::Supply;
 use super::{Acquire, Effect, Now, Patience, Refusal, ThrottleConfig};
 use crate::attempts::TRY_TIMEOUT;
 use crate::fault::Fault;
-use crate::grant::{ArrivalNumber, Charge, Grant, Sequence};
+use crate::grant::{ArrivalNumber, Grant, Sequence};
 use crate::ledger::SlotReturn;
 use crate::queue::{Age, QueuePosition, Waiter};
 use crate::rate::RateLimit;
@@ -104,7 +104,7 @@ impl<T> Admission<'_, T> {
 
     /// Ranks a request by its age if the request was sent before, but is not remembered here. A
     /// failover grace does that when it ends.
-    fn return_after_stall(&mut self, waiter: &mut Waiter<T>, waited: Duration) {
+    fn return_after_stall(&self, waiter: &mut Waiter<T>, waited: Duration) {
         if self.line.grace_ends_at().is_some() {
             return;
         }
@@ -114,18 +114,10 @@ impl<T> Admission<'_, T> {
         {
             waiter.arrival = arrival;
         }
-        // A grant is remembered while its slot counts, so a forgotten grant is at least that old.
-        let (now, mirror) = (self.now.ledger, self.supply.mirror_mut());
-        let charge = Charge { stamp: now, delivery: mirror.delivery_bound(now, Duration::ZERO) };
-        let remembered_for = mirror.limiter().counts_until(charge).saturating_since(now);
-        if waited >= remembered_for {
-            mirror.late_grant(now, now.saturating_sub(remembered_for));
-        }
     }
 
     /// Queues a request at its old position, after the slot of its grant was taken back.
     pub(super) fn requeue(&mut self, grant: &Grant, acquire: Acquire<T>) {
-        self.supply.mirror_mut().late_grant(self.now.ledger, grant.charge.stamp);
         if self.line.queue().get(acquire.request).is_some() {
             return self.refuse(acquire.reply, Refusal::Superseded);
         }
@@ -165,7 +157,6 @@ impl<T> Admission<'_, T> {
         else {
             return Ok(None);
         };
-        self.supply.mirror_mut().late_grant(self.now.ledger, charge.stamp);
         if state == SlotState::Granted {
             let slot = SlotReturn::new(charge, acquire.terms.cost);
             self.line.give_back(
@@ -228,7 +219,7 @@ impl<T> Admission<'_, T> {
         }
         let replaces = differs && self.supply.limiter().has_outdated(&limits);
         if replaces {
-            self.supply.limits_replaced();
+            self.supply.limits_replaced(now);
         }
         let limiter = self.supply.limiter();
         if differs && config.strict_limits && !has_policy && !replaces {

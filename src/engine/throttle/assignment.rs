@@ -7,20 +7,25 @@ use super::following::Granted;
 use super::in_flight::{ChargedSlots, InFlight};
 use super::lanes::{Lanes, StepContext};
 use super::line::Line;
+use super::pending_charge::AwaitedCall;
+use super::slow_share::may_be_spread;
 use super::supply::Supply;
+use super::workers::{Workers, can_start_within, is_very_slow};
 use super::{Effect, Now, RecentGrants};
 use crate::cost::Cost;
 use crate::grant::{Charge, Grant, Sequence, StartReport};
 use crate::ledger::Demand;
+use crate::limiter::DeliveryBounds;
 use crate::queue::Waiter;
 use crate::rate::Niceness;
-use crate::scope::Scoping;
 use crate::terms::Terms;
 use crate::time::{LedgerTime, Timestamp};
 
 /// Hands out slots at one moment, with the parts of their connection that it borrows.
 pub(super) struct Assignment<'a, T> {
     pub now: Now,
+    /// The slowest recent delivery by the nodes.
+    pub slowest: Duration,
     pub line: &'a mut Line<T>,
     pub supply: &'a mut Supply,
     pub recent_grants: &'a mut RecentGrants,
@@ -30,22 +35,20 @@ pub(super) struct Assignment<'a, T> {
 
 impl<T> Assignment<'_, T> {
     /// Grants the slots of a verdict.
-    pub(super) fn assign_new(
-        &mut self,
-        slots: ChargedSlots,
-        is_present: &impl Fn(&T, Duration) -> bool,
-    ) {
+    pub(super) fn assign_new(&mut self, slots: ChargedSlots, workers: &impl Workers<T>) {
         self.supply.track(self.now, &slots, None);
-        self.assign(slots, is_present);
+        self.assign(slots, workers);
     }
 
     /// Grants charged slots to the first waiters. Slots that the next waiter can't use are kept as
     /// spares, or returned.
-    fn assign(&mut self, mut slots: ChargedSlots, is_present: &impl Fn(&T, Duration) -> bool) {
+    fn assign(&mut self, mut slots: ChargedSlots, workers: &impl Workers<T>) {
         let (charge, first_effect) = (slots.charge, self.effects.len());
-        if slots.are_fresh(self.now) {
-            while let Some(waiter) = self.next_recipient(&slots, is_present) {
-                let granted = self.grant(&mut slots, waiter, LedgerTime::ZERO);
+        if slots.are_fresh(self.now) && !self.line.queue().is_empty() {
+            let bounds =
+                self.supply.mirror().delivery_bounds(self.slowest).of_slots(charge.delivery);
+            while let Some(waiter) = self.next_recipient(&slots, bounds, workers) {
+                let granted = self.grant(&mut slots, waiter, LedgerTime::ZERO, workers);
                 self.effects.push(granted);
             }
         }
@@ -57,26 +60,30 @@ impl<T> Assignment<'_, T> {
     }
 
     /// As [`Assignment::assign`], at a connection with lanes. Its slots are no spares.
-    pub(super) fn assign_in_lanes(
-        &mut self,
-        mut slots: ChargedSlots,
-        is_present: &impl Fn(&T, Duration) -> bool,
-    ) {
+    pub(super) fn assign_in_lanes(&mut self, mut slots: ChargedSlots, workers: &impl Workers<T>) {
         let (now, charge) = (self.now, slots.charge);
         let Some((lanes, queue)) = self.line.lanes_and_queue() else { return };
-        let (scope_terms, mirror) = (lanes.scope_terms(now, charge), self.supply.mirror_mut());
-        let mut step =
-            StepContext { now, slowest: Duration::ZERO, queue, mirror, effects: self.effects };
+        let scope_terms = lanes.scope_terms(now, charge);
+        let (mirror, slow_share) = self.supply.mirror_and_share();
+        let mut step = StepContext {
+            now,
+            slowest: self.slowest,
+            queue,
+            mirror,
+            slow_share,
+            effects: self.effects,
+        };
         let recipients = if slots.are_fresh(now) {
-            lanes.recipients(&mut step, &slots, self.sequence.clone(), is_present)
+            lanes.recipients(&mut step, &slots, self.sequence.clone(), workers)
         } else {
             Vec::new()
         };
         let first_effect = self.effects.len();
         let is_following = self.supply.limiter().is_following();
+        self.supply.track(now, &slots, scope_terms.times);
         for waiter in recipients {
             let costs = (waiter.terms.cost, slots.cost);
-            let mut granted = self.grant(&mut slots, waiter, scope_terms.counts_until);
+            let mut granted = self.grant(&mut slots, waiter, scope_terms.counts_until, workers);
             slots.places.iter_mut().for_each(|places| places.count -= 1);
             if let Effect::Grant { request, grant, scoping, .. } = &mut granted {
                 grant.hold = scope_terms.hold_of(slots.places, scoping.as_ref());
@@ -87,25 +94,19 @@ impl<T> Assignment<'_, T> {
             }
             self.effects.push(granted);
         }
-        self.supply.track(now, &slots, scope_terms.times);
         let others_wait =
             self.line.lanes().is_some_and(Lanes::has_deferred) || !self.line.queue().is_empty();
         let is_busy = scope_terms.is_busy || !self.supply.is_lightly_used();
         self.request_reports(charge, first_effect, start_report(is_busy && others_wait));
         self.supply.keep_or_return(now, slots);
-        if self.supply.starts().pending(charge).is_some()
-            && let Some(lanes) = self.line.lanes_mut()
-        {
-            lanes.await_starts(charge, scope_terms);
-        }
     }
 
     /// Grants spare slots to the first waiters, and returns those whose time has ended.
     #[inline]
-    pub(super) fn use_spares(&mut self, is_present: &impl Fn(&T, Duration) -> bool) {
+    pub(super) fn use_spares(&mut self, workers: &impl Workers<T>) {
         for _ in 0..self.supply.spares().charges() {
             let Some(slots) = self.supply.take_oldest_spares() else { break };
-            self.assign(slots, is_present);
+            self.assign(slots, workers);
         }
     }
 
@@ -114,11 +115,11 @@ impl<T> Assignment<'_, T> {
         &mut self,
         demand: Option<&Demand>,
         spare_until: Option<Timestamp>,
-        is_present: &impl Fn(&T, Duration) -> bool,
+        workers: &impl Workers<T>,
     ) {
         let proposal = InFlight::new(self.now.local, &[], &[], demand, spare_until);
         if let Some(slots) = demand.and_then(|it| proposal.into_slots(self.now.ledger, it.most)) {
-            self.assign(slots, is_present);
+            self.assign(slots, workers);
         }
     }
 
@@ -126,17 +127,20 @@ impl<T> Assignment<'_, T> {
     fn next_recipient(
         &mut self,
         slots: &ChargedSlots,
-        is_present: &impl Fn(&T, Duration) -> bool,
+        bounds: DeliveryBounds,
+        workers: &impl Workers<T>,
     ) -> Option<Waiter<T>> {
         if slots.cost == Cost::ZERO {
             return None;
         }
         let age = slots.spare_until.map(|_| self.now.local.saturating_since(slots.proposed_at));
         let time_left = slots.charge.delivery.saturating_sub(age.unwrap_or_default());
-        self.line.suspend_absent(time_left, is_present);
+        self.line.pass_over(self.now, bounds, self.supply, workers);
         let mirror = self.supply.mirror();
         self.line.pop_first_if(|first| {
-            first.terms.cost.fits_in(slots.cost) && slots.may_go_to(first, mirror)
+            first.terms.cost.fits_in(slots.cost)
+                && slots.may_go_to(first, mirror)
+                && can_start_within(time_left, workers.lateness(&first.reply), bounds)
         })
     }
 
@@ -146,6 +150,7 @@ impl<T> Assignment<'_, T> {
         slots: &mut ChargedSlots,
         waiter: Waiter<T>,
         until: LedgerTime,
+        workers: &impl Workers<T>,
     ) -> Effect<T> {
         let (now, ChargedSlots { proposed_at, charge, .. }) = (self.now, &*slots);
         let (proposed_at, charge) = (*proposed_at, *charge);
@@ -156,10 +161,17 @@ impl<T> Assignment<'_, T> {
             self.supply.mirror_mut().count_pace(now.ledger, charge, costs, niceness);
         }
         slots.cost = slots.cost - waiter.terms.cost;
-        let limiter = self.supply.limiter();
+        let (mirror, slow_share) = self.supply.mirror_and_share();
+        let limiter = mirror.limiter();
+        let lateness = workers.lateness(&waiter.reply);
+        if may_be_spread(&waiter, lateness) {
+            slow_share.count_portion(now.ledger, limiter, waiter.terms.cost, lateness);
+        }
+        if is_very_slow(lateness, limiter) && !charge.delivery.is_zero() {
+            slow_share.hold(now.ledger, limiter, charge, grant_number, waiter.terms.cost);
+        }
         if waiter.terms.retryable {
-            // The limiter may expire within less than a window if a bucket has drained.
-            let expires_at = limiter.expires_at().max(limiter.counts_until(charge)).max(until);
+            let expires_at = limiter.counts_until(charge).max(until);
             self.recent_grants.insert(&waiter, charge, grant_number, expires_at);
         }
         let Waiter {
@@ -206,9 +218,12 @@ impl<T> Assignment<'_, T> {
         let report_within = pending.times.report_within();
         for effect in self.effects.get_mut(first_effect..).unwrap_or_default() {
             if let Effect::Grant { grant, scoping, .. } = effect {
-                let scopes = Scoping::scopes_of(scoping.as_ref()).iter();
-                let cost = scopes.map(|it| it.cost_of(grant.cost)).fold(grant.cost, Cost::max);
-                pending.add_grant(grant.grant_number, cost);
+                let scoping = scoping.clone();
+                pending.add_call(AwaitedCall {
+                    number: grant.grant_number,
+                    cost: grant.cost,
+                    scoping,
+                });
                 (grant.start_report, grant.report_within) = (start_report, report_within);
             }
         }

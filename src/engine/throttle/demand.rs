@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use super::line::Line;
 use super::load::{Load, Loads};
-use super::mirror::Mirror;
+use super::slow_share::may_be_spread;
 use super::supply::Supply;
+use super::workers::{Workers, bound_for};
 use super::{Effect, Now};
 use crate::cost::Cost;
 use crate::ledger::Demand;
@@ -25,7 +26,7 @@ pub(super) fn next_demand<T>(
     line: &mut Line<T>,
     supply: &mut Supply,
     effects: &mut Vec<Effect<T>>,
-    is_present: &impl Fn(&T, Duration) -> bool,
+    workers: &impl Workers<T>,
 ) -> (Option<Demand>, Option<Timestamp>) {
     let mirror = supply.mirror_mut();
     line.refuse_oversized_head(mirror.limiter(), effects);
@@ -34,13 +35,13 @@ pub(super) fn next_demand<T>(
     if mirror.not_before_for(niceness) <= now.ledger
         && Cost::ONE.fits_in(mirror.available_for(now.ledger, Niceness::URGENT))
     {
-        line.suspend_absent(mirror.delivery_bound(now.ledger, slowest), is_present);
+        line.pass_over(now, mirror.delivery_bounds(slowest), supply, workers);
         // Another waiter may be first now.
         if line.queue().has_suspended() {
-            line.refuse_oversized_head(mirror.limiter(), effects);
+            line.refuse_oversized_head(supply.limiter(), effects);
         }
     }
-    let (mut demand, served) = match batch_waiters(now, slowest, line, mirror) {
+    let (mut demand, served) = match batch_waiters(now, slowest, line, supply, workers) {
         Some((demand, served)) => (Some(demand), served),
         None => (None, 0),
     };
@@ -55,8 +56,11 @@ fn batch_waiters<T>(
     now: Now,
     slowest: Duration,
     line: &Line<T>,
-    mirror: &mut Mirror,
+    supply: &mut Supply,
+    workers: &impl Workers<T>,
 ) -> Option<(Demand, usize)> {
+    let (mirror, slow_share) = supply.mirror_and_share();
+    slow_share.await_portion(false);
     let first = line.queue().first()?;
     if mirror.not_before_for(first.terms.niceness) > now.ledger {
         return None;
@@ -73,6 +77,7 @@ fn batch_waiters<T>(
     let (mut most, mut served) = (Cost::ZERO, 0);
     // The same as `most`, once a waiter is not urgent.
     let mut ahead = Loads::default();
+    let mut lateness = Duration::ZERO;
     for waiter in line.queue().iter().take(MAX_WAITERS_PER_PROPOSAL) {
         let Terms { cost, niceness: own, limits: ref stated, .. } = waiter.terms;
         let mut union = None;
@@ -100,12 +105,21 @@ fn batch_waiters<T>(
                 break;
             }
         }
+        let own_lateness = workers.lateness(&waiter.reply);
+        if may_be_spread(waiter, own_lateness)
+            && !line.queue().load().fits_in(room)
+            && slow_share.portion_at(now.ledger, mirror.limiter(), most, own_lateness).is_some()
+        {
+            slow_share.await_portion(served == 0);
+            break;
+        }
         union.into_iter().for_each(|all| limits = all);
         (most, served, class, niceness) = (most + cost, served + 1, own_class, own);
+        lateness = lateness.max(own_lateness);
     }
     if served == 0 {
         return None;
     }
-    let delivery = mirror.delivery_bound(now.ledger, slowest);
+    let delivery = bound_for(lateness, mirror.delivery_bounds(slowest));
     Some((Demand { limits, delivery, least, most, class }, served))
 }

@@ -86,7 +86,7 @@ impl FailoverGrace {
     }
 }
 
-/// How slow deliveries were in the last 10 to 20 s.
+/// How slowly the nodes have committed and routed grants in the last 10 to 20 s.
 ///
 /// Deliveries are grouped into samples of 100 ms. A sample is as slow as its slowest delivery. The
 /// result is the third slowest sample of the current or the previous period.
@@ -94,14 +94,14 @@ impl FailoverGrace {
 /// The two slowest samples are ignored because of outages and stopped processes: these delay all
 /// deliveries in flight, which then arrive together, in one or two samples. Later deliveries are as
 /// fast as before. If the latest three samples were all very slow, however old they are, the
-/// network itself is that slow.
+/// network itself is that slow. Until there are three samples, the fastest one counts.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct SlowestDelivery {
     period_began_at: Timestamp,
     sample_began_at: Timestamp,
     sample: Option<Duration>,
     /// The latest three complete samples, newest first.
-    latest: [Duration; 3],
+    latest: [Option<Duration>; 3],
     /// The three slowest samples of the current period, slowest first.
     current: [Duration; 3],
     previous: [Duration; 3],
@@ -131,7 +131,7 @@ impl SlowestDelivery {
     fn end_sample(&mut self) {
         let Some(sample) = self.sample.take() else { return };
         let [before, last, _] = self.latest;
-        self.latest = [sample, before, last];
+        self.latest = [Some(sample), before, last];
         if sample <= LONGEST_USUAL_DELIVERY {
             let [first, second, third] = self.current;
             let mut slowest = [first, second, third, sample];
@@ -146,7 +146,15 @@ impl SlowestDelivery {
     pub fn get(&mut self, now: Timestamp) -> Duration {
         self.rotate(now);
         let ([_, _, current], [_, _, previous]) = (self.current, self.previous);
-        let [one, two, three] = self.latest;
+        let [Some(one), Some(two), Some(three)] = self.latest else {
+            return self
+                .latest
+                .into_iter()
+                .chain([self.sample])
+                .flatten()
+                .min()
+                .unwrap_or_default();
+        };
         let steady = one.min(two).min(three);
         if steady > LONGEST_USUAL_DELIVERY { steady } else { current.max(previous) }
     }
@@ -159,40 +167,6 @@ impl SlowestDelivery {
             self.current = Default::default();
             self.period_began_at = now;
         }
-    }
-}
-
-/// How old grants were in the last 10 to 20 s when their calls started.
-///
-/// A busy machine delays calls on their way to the platform as unevenly as grants on their way to
-/// the worker. The guard covers delays up to its own length. If calls have started later than that,
-/// a slot counts as if its call had started as late as the third slowest sample. The allowance for
-/// callers that can't report starts is the upper bound (see `RateLimit::start_allowance`).
-#[derive(Debug, Clone, Default)]
-pub struct LatestStart(SlowestDelivery);
-
-/// The most that a slot counts later: the delivery bound divided by this, up to
-/// `LONGEST_ALLOWANCE`.
-const DELIVERIES_PER_ALLOWANCE: u32 = 5;
-const LONGEST_ALLOWANCE: Duration = Duration::from_millis(100);
-
-impl LatestStart {
-    /// Records how old a grant was when its call started. Returns the age from which its slot
-    /// counts.
-    pub fn observe(
-        &mut self,
-        now: Timestamp,
-        age: Duration,
-        delivery: Duration,
-        guard: Duration,
-    ) -> Duration {
-        let allowance = (delivery / DELIVERIES_PER_ALLOWANCE).min(LONGEST_ALLOWANCE);
-        // An older grant was delayed by something else, or its caller can't report starts.
-        if age <= allowance {
-            self.0.observe(now, age);
-        }
-        let latest = self.0.get(now);
-        if latest <= guard { age } else { age.max(latest.min(allowance)) }
     }
 }
 
@@ -235,30 +209,14 @@ mod tests {
         assert_eq!(grace.extended(local(134)).extended(local(153)).ends_at(), local(170));
     }
 
+    /// A new owner with a slow disk would otherwise let the slots of four commits expire.
     #[test]
-    fn a_slot_counts_from_the_latest_recent_start_within_the_allowance() {
-        let (mut latest, ms) = (LatestStart::default(), Duration::from_millis);
-        // (at, age, delivery bound) -> age from which the slot counts, with a guard of 10 ms
-        for (at, age, delivery, expected) in [
-            (1_000, 10, 100, 10),
-            (1_500, 2, 100, 2), // the guard covers the difference
-            (2_000, 12, 100, 12),
-            (2_100, 14, 100, 14),
-            (2_500, 2, 100, 2), // the two slowest samples are ignored
-            (3_000, 13, 100, 13),
-            (3_500, 2, 100, 12),
-            (3_600, 2, 50, 10),      // a tighter bound allows less
-            (4_000, 900, 5000, 900), // a stall is ignored
-            (5_000, 2, 5000, 12),
-            (12_000, 3, 100, 12), // from the previous period
-            (25_000, 3, 100, 3),
-            (99_000, 1, 100, 1),
-        ] {
-            assert_eq!(
-                latest.observe(local(at), ms(age), ms(delivery), ms(10)),
-                ms(expected),
-                "at {at}"
-            );
+    fn the_fastest_delivery_counts_until_there_are_three_samples() {
+        let mut slowest = SlowestDelivery::default();
+        assert_eq!(slowest.get(local(0)), Duration::ZERO);
+        for (at, age, expected) in [(1_000, 400, 400), (2_000, 7_000, 400), (3_000, 3, 3)] {
+            slowest.observe(local(at), Duration::from_millis(age));
+            assert_eq!(slowest.get(local(at)), Duration::from_millis(expected), "at {at}");
         }
     }
 

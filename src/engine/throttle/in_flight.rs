@@ -7,7 +7,8 @@ use super::mirror::Mirror;
 use crate::cost::Cost;
 use crate::grant::Charge;
 use crate::hold::Places;
-use crate::ledger::{ChargeStart, Demand, SlotReturn};
+use crate::ledger::{Demand, SlotReturn};
+use crate::limiter::CallsReport;
 use crate::queue::Waiter;
 use crate::rate::{Limits, Niceness};
 use crate::time::{LedgerTime, Timestamp};
@@ -39,16 +40,6 @@ impl ChargedSlots {
             || now.local <= self.proposed_at + delivery / 2
     }
 
-    /// How long the commit took if the slots have expired during it, and otherwise zero. At most
-    /// twice the delivery bound, because an outage's length says nothing about the next commit.
-    #[inline]
-    pub(super) fn late_commit(&self, now: Now) -> Duration {
-        if self.are_fresh(now) {
-            return Duration::ZERO;
-        }
-        now.local.saturating_since(self.proposed_at).min(2 * self.charge.delivery)
-    }
-
     /// Whether they were charged for the class of a waiter, and under all of its limits. They may
     /// exceed any other.
     #[inline]
@@ -64,7 +55,7 @@ impl ChargedSlots {
 pub(super) struct InFlight {
     proposed_at: Timestamp,
     returns: Vec<SlotReturn>,
-    starts: Vec<ChargeStart>,
+    reports: Vec<CallsReport>,
     /// `None` if it demands no slots.
     demanded: Option<Demanded>,
 }
@@ -85,7 +76,7 @@ impl InFlight {
     pub(super) fn new(
         proposed_at: Timestamp,
         returns: &[SlotReturn],
-        starts: &[ChargeStart],
+        reports: &[CallsReport],
         demand: Option<&Demand>,
         spare_until: Option<Timestamp>,
     ) -> Self {
@@ -96,7 +87,7 @@ impl InFlight {
             class: demand.class,
             spare_until,
         });
-        Self { proposed_at, returns: returns.to_vec(), starts: starts.to_vec(), demanded }
+        Self { proposed_at, returns: returns.to_vec(), reports: reports.to_vec(), demanded }
     }
 
     pub(super) const fn has_demand(&self) -> bool {
@@ -128,7 +119,7 @@ impl InFlight {
     }
 
     /// What must be proposed again if the ledger has applied nothing.
-    pub(super) fn into_reports(self) -> (Vec<SlotReturn>, Vec<ChargeStart>) {
-        (self.returns, self.starts)
+    pub(super) fn into_reports(self) -> (Vec<SlotReturn>, Vec<CallsReport>) {
+        (self.returns, self.reports)
     }
 }

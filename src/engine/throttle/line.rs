@@ -1,8 +1,8 @@
 //! The requests that wait for one connection, and whose turn it is.
 //!
 //! Promises: a waiter leaves the line only with its reply, which is then granted, refused or
-//! cancelled. When a failover grace ends, all waiters are ordered by age. Requests of silent
-//! callers are skipped, but keep their positions. Must not: change the supply of slots.
+//! cancelled. When a failover grace ends, all waiters are ordered by age. Requests that
+//! `workers` passes over are skipped, but keep their positions. Must not: change the supply of slots.
 
 use std::time::Duration;
 
@@ -10,19 +10,16 @@ use super::deferral::TOLERANCE_FOR_HOLDERS;
 use super::forecast::{Forecast, Wish};
 use super::lanes::Lanes;
 use super::supply::Supply;
+use super::workers::{Workers, is_passed_over};
 use super::{Acquire, Effect, FailoverGrace, Now, Patience, Refusal};
 use crate::grant::{GrantNumber, RequestId, Sequence};
 use crate::ledger::SlotReturn;
-use crate::limiter::Limiter;
+use crate::limiter::{DeliveryBounds, Limiter};
 use crate::queue::{MAX_PER_STEP, Queue, QueuePosition, Renumbering, Waiter};
 use crate::rate::RateLimit;
 use crate::scope::Scoping;
 use crate::terms::JobCall;
 use crate::time::Timestamp;
-
-/// A caller may be silent for the delivery bound divided by this. The rest of the bound is for the
-/// delivery of the slot.
-const SILENCES_PER_DELIVERY: u32 = 2;
 
 /// The waiting and the deferred requests of one connection.
 #[derive(Debug)]
@@ -60,7 +57,7 @@ impl<T> Line<T> {
     /// Orders the waiters by lanes from now on. That order has no use for spares.
     pub(super) fn use_lanes(&mut self, now: Now, supply: &mut Supply) -> &mut Lanes {
         self.lanes.get_or_insert_with(|| {
-            supply.return_spares();
+            supply.return_spares(now.ledger);
             self.queue.record_changes();
             // The request that needs the lanes may be judged by an estimate before the next poll.
             let mut lanes = Box::<Lanes>::default();
@@ -85,21 +82,10 @@ impl<T> Line<T> {
         (slot, number): (SlotReturn, GrantNumber),
         scoping: Option<&Scoping>,
     ) {
-        let starts = supply.give_back(now, slot, number);
+        let reports = supply.give_back(now, slot, number);
         if let Some(lanes) = &mut self.lanes {
             lanes.give_back(now, scoping, slot, number);
-            lanes.started(starts);
-        }
-    }
-
-    /// Stops waiting for reports that hold up the guard of slow calls in the same charge.
-    #[inline]
-    pub(super) fn conclude_overdue(&mut self, now: Now, supply: &mut Supply) {
-        while supply.starts().may_be_overdue(now.ledger) {
-            let starts = supply.conclude_overdue(now);
-            if let Some(lanes) = &mut self.lanes {
-                lanes.started(starts);
-            }
+            lanes.reported(now, reports.map(|reports| reports.scopes).unwrap_or_default());
         }
     }
 
@@ -392,47 +378,48 @@ impl<T> Line<T> {
         self.lanes.is_none()
     }
 
-    /// Suspends silent requests at the front of the queue, before slots with this delivery bound
-    /// are granted. Does nothing if the bound is zero, because such slots never expire.
+    /// Suspends the requests at the front of the queue that must be passed over, before slots within
+    /// these bounds are granted.
     ///
-    /// The process of a silent caller is stopped or disconnected, so a slot would reach it too
-    /// late. Call this only when there is a slot to grant: a caller that is silent for a moment at
-    /// any other time loses nothing.
-    pub(super) fn suspend_absent(
+    /// Call this only when there is a slot to grant: a caller that is silent for a moment at any
+    /// other time loses nothing.
+    #[inline]
+    pub(super) fn pass_over(
         &mut self,
-        delivery: Duration,
-        is_present: &impl Fn(&T, Duration) -> bool,
+        now: Now,
+        bounds: DeliveryBounds,
+        supply: &Supply,
+        workers: &impl Workers<T>,
     ) {
-        if !delivery.is_zero() {
-            self.queue.suspend_while(|first| is_absent(first, delivery, is_present));
-        }
+        let is_share_full = supply.is_slow_share_full(now);
+        self.queue.suspend_while(|first| {
+            is_passed_over(first, bounds, supply.limiter(), is_share_full, workers)
+        });
     }
 
-    /// Returns suspended requests to their old positions if their callers were heard from again.
+    /// Returns the suspended requests that need no longer be passed over to their old positions.
     pub(super) fn recall(
         &mut self,
-        delivery: Duration,
+        now: Now,
+        slowest: Duration,
+        supply: &Supply,
         sequence: &mut Sequence,
-        is_present: impl Fn(&T, Duration) -> bool,
+        workers: &impl Workers<T>,
     ) {
-        self.queue.recall(sequence, |waiter| !is_absent(waiter, delivery, &is_present));
+        let own_bounds = supply.mirror().delivery_bounds(slowest);
+        let is_share_full = supply.is_slow_share_full(now);
+        let lanes = self.lanes.as_deref();
+        self.queue.recall(sequence, |waiter| {
+            let scoping = waiter.terms.scoping.as_ref();
+            let of_scopes = lanes.map(|lanes| lanes.delivery_bounds(scoping, slowest));
+            let bounds = own_bounds.and(of_scopes.unwrap_or_default());
+            !is_passed_over(waiter, bounds, supply.limiter(), is_share_full, workers)
+        });
     }
 
     pub(super) fn shrink(&mut self) {
         self.queue.shrink();
     }
-}
-
-/// Whether the caller of a waiter has been silent for too long to use a slot with this delivery bound.
-#[inline]
-pub(super) fn is_absent<T>(
-    waiter: &Waiter<T>,
-    delivery: Duration,
-    is_present: &impl Fn(&T, Duration) -> bool,
-) -> bool {
-    let is_silent = |bound| !is_present(&waiter.reply, bound / SILENCES_PER_DELIVERY);
-    // A healthy router is silent for longer if the bound comes from a limit that it does not know.
-    !delivery.is_zero() && is_silent(delivery) && is_silent(waiter.terms.stated_delivery_bound())
 }
 
 fn exceeded<T>(limiter: &Limiter, waiter: &Waiter<T>) -> Option<RateLimit> {

@@ -11,14 +11,13 @@ use std::time::Duration;
 use super::following::{BudgetTrackers, BudgetView, Claim, Granted, Response};
 use super::load::Loads;
 use super::pace::Pace;
-use super::widening::Widening;
 use crate::calendar::Calendar;
 use crate::cost::Cost;
 use crate::fault::Fault;
 use crate::grant::{Charge, GrantNumber};
 use crate::hold::Places;
-use crate::ledger::{AdjustmentOutcome, ChargeStart, SlotReturn};
-use crate::limiter::{Availability, Budgets, Limiter, Reservation};
+use crate::ledger::{AdjustmentOutcome, SlotReturn};
+use crate::limiter::{Availability, Budgets, CallsReport, DeliveryBounds, Limiter, Reservation};
 use crate::rate::{Limits, Niceness, RateLimit};
 use crate::reading::ReadingOutcome;
 use crate::time::LedgerTime;
@@ -33,8 +32,6 @@ pub(super) struct Mirror {
     limiter: Limiter,
     pace: Pace,
     trackers: BudgetTrackers,
-    /// `None` until a grant is late, and for a scope, which takes the factor of its connection.
-    widening: Option<Box<Widening>>,
     /// Limits set by an operator.
     policy: Option<Limits>,
     /// The ledger's calendar, if it has one.
@@ -53,11 +50,11 @@ impl Mirror {
     pub(super) fn new(mut limiter: Limiter) -> Self {
         // A ledger that has former rules refuses what these would allow.
         limiter.use_newest_rules();
+        limiter.count_by_call();
         Self {
             trackers: BudgetTrackers::of(&limiter),
             limiter,
             pace: Pace::default(),
-            widening: None,
             policy: None,
             calendar: None,
             not_before: LedgerTime::ZERO,
@@ -159,8 +156,7 @@ impl Mirror {
     /// Until when it has something that a new copy from the ledger would lack.
     #[inline]
     pub(super) fn needed_until(&self) -> LedgerTime {
-        let widened_until = self.widening.as_deref().map_or(LedgerTime::ZERO, Widening::ends_at);
-        self.pace.ends_at().max(self.trackers.ends_at()).max(widened_until)
+        self.pace.ends_at().max(self.trackers.ends_at())
     }
 
     #[inline]
@@ -176,34 +172,10 @@ impl Mirror {
         self.freed_at
     }
 
-    /// The delivery bound for slots that are demanded now.
+    /// The delivery bounds for slots that are demanded now.
     #[inline]
-    pub(super) fn delivery_bound(&self, now: LedgerTime, slowest: Duration) -> Duration {
-        self.widened_delivery_bound(slowest, self.widening_factor(now))
-    }
-
-    /// The same for a scope, with the [`Mirror::widening_factor`] of its connection.
-    #[inline]
-    pub(super) fn widened_delivery_bound(&self, slowest: Duration, factor: u32) -> Duration {
-        self.limiter.widened_delivery_bound(slowest.saturating_mul(SLOWNESS_FACTOR), factor)
-    }
-
-    #[inline]
-    pub(super) fn widening_factor(&self, now: LedgerTime) -> u32 {
-        self.widening.as_ref().map_or(1, |widening| widening.factor(now))
-    }
-
-    /// See [`Widening::late_grant`].
-    pub(super) fn late_grant(&mut self, now: LedgerTime, charged_by: LedgerTime) {
-        self.widening.get_or_insert_default().late_grant(now, charged_by);
-    }
-
-    /// See [`Widening::call_started`].
-    #[inline]
-    pub(super) fn call_started(&mut self, now: LedgerTime, age: Duration, bound: Duration) {
-        if let Some(widening) = &mut self.widening {
-            widening.call_started(now, age, bound);
-        }
+    pub(super) fn delivery_bounds(&self, slowest: Duration) -> DeliveryBounds {
+        self.limiter.delivery_bounds(slowest.saturating_mul(SLOWNESS_FACTOR))
     }
 
     /// See [`Limiter::available_for`]. Like the next two, it drops charges that no longer count.
@@ -342,13 +314,11 @@ impl Mirror {
         self.has_room_since(now);
     }
 
-    /// Counts a charge from the last start of its calls.
+    /// Counts the reported calls of a charge from their arrival.
     #[inline]
-    pub(super) fn record_starts(&mut self, starts: &[ChargeStart]) {
-        for start in starts {
-            start.apply_to(&mut self.limiter);
-            self.forget_refusal();
-        }
+    pub(super) fn record_report(&mut self, now: LedgerTime, report: &CallsReport) {
+        self.limiter.record_report(now, report);
+        self.forget_refusal();
     }
 
     /// Leaves room for leases, as the ledger has done at `stamp`.
@@ -492,7 +462,13 @@ mod tests {
     #[test]
     fn every_change_that_may_make_room_ends_a_refusal() {
         let charge = Charge { stamp: at(1), delivery: Duration::from_secs(1) };
-        let start = ChargeStart { charge, age: Duration::ZERO, returned: None, delayed: None };
+        let report = CallsReport {
+            charge,
+            age: Duration::ZERO,
+            returned: None,
+            excess: Duration::ZERO,
+            unreported: Cost::ZERO,
+        };
         let reconciled =
             |refunded| AdjustmentOutcome::Reconciled { charge, refunded, overage: Cost::ZERO };
         let ends_refusal = |change: &dyn Fn(&mut Mirror)| {
@@ -501,7 +477,7 @@ mod tests {
             !mirror.is_refusing(at(2))
         };
         assert!(ends_refusal(&|it| it.refund(at(2), SlotReturn::new(charge, Cost::ONE))));
-        assert!(ends_refusal(&|it| it.record_starts(&[start])));
+        assert!(ends_refusal(&|it| it.record_report(at(2), &report)));
         assert!(ends_refusal(&|it| it.reserve(at(2), None)));
         assert!(ends_refusal(&|it| it.set_policy(at(2), None)));
         assert!(ends_refusal(&|it| it.adjusted(at(2), &AdjustmentOutcome::Resumed)));

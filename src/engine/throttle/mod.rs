@@ -17,7 +17,7 @@
 //! The state has three owners: `line` has the waiting requests, `supply` the dealings with the
 //! ledger, and `recent_grants` what a retry must find. The steps that need several of them borrow
 //! them: `admission` checks new requests, `demand` asks for slots, `assignment` hands them out, and
-//! `forecast` estimates waits. While requests have scopes, tenants or tickets, or a limit counts
+//! `forecast` estimates waits. `workers` decides which requests can start a call. While requests have scopes, tenants or tickets, or a limit counts
 //! concurrent calls or follows its platform, `lanes` decides whose turn it is, and `scopes` has
 //! these steps. `observation` takes the readings of platforms to `following`.
 
@@ -44,12 +44,13 @@ mod pace;
 mod pending_charge;
 mod recent_grants;
 mod renewed_grants;
+mod reports;
 mod returns;
 mod scopes;
+mod slow_share;
 mod spares;
-mod starts;
 mod supply;
-mod widening;
+mod workers;
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -58,10 +59,11 @@ use std::time::Duration;
 pub use self::blocker::{Blocker, LimitOrigin};
 pub use self::cause::{Cause, CauseKind};
 pub use self::effect::{Acquire, Effect, Now, Patience, Refusal, ThrottleConfig};
-pub use self::estimate::{FailoverGrace, LatestStart, LedgerClock, SlowestDelivery};
+pub use self::estimate::{FailoverGrace, LedgerClock, SlowestDelivery};
 pub use self::explain::{Explained, Explanation};
 pub(crate) use self::following::next_in_budgets;
 pub use self::recent_grants::{MAX_RECENT_GRANTS, RecentGrants};
+pub use self::workers::{PromptWorkers, Workers};
 
 use self::admission::Admission;
 use self::assignment::Assignment;
@@ -163,17 +165,19 @@ impl<T> Throttle<T> {
     /// Refuses waiters whose time has ended, and returns what to propose to the ledger, if
     /// anything.
     ///
-    /// `slowest` is the slowest recent delivery. `is_present` returns whether the caller behind a
-    /// reply was heard from within the given time.
+    /// `slowest` is the slowest recent delivery by the nodes.
     pub fn poll(
         &mut self,
         now: Now,
         slowest: Duration,
         sequence: &mut Sequence,
         effects: &mut Vec<Effect<T>>,
-        is_present: impl Fn(&T, Duration) -> bool,
+        workers: &impl Workers<T>,
     ) -> Option<Action> {
-        self.line.conclude_overdue(now, &mut self.supply);
+        let (mirror, slow_share) = self.supply.mirror_and_share();
+        if slow_share.poll(now.ledger, mirror.limiter()) {
+            self.recall(now, slowest, sequence, workers);
+        }
         if !self.line.expire(now, &mut self.supply, sequence, effects) {
             return None;
         }
@@ -181,14 +185,13 @@ impl<T> Throttle<T> {
         if !self.queue().is_empty() {
             self.line.count_calls_if_needed(now, &mut self.supply);
         }
-        let slowest = self.supply.expected_delivery(slowest);
         if self.line.lanes().is_some() {
-            return self.poll_lanes(now, slowest, sequence, effects, &is_present);
+            return self.poll_lanes(now, slowest, sequence, effects, workers);
         }
         if !self.line.open(now.local, sequence) {
             return None;
         }
-        self.assignment(now, sequence, effects).use_spares(&is_present);
+        self.assignment(now, slowest, sequence, effects).use_spares(workers);
         if self.supply.has_proposal_in_flight() {
             return None;
         }
@@ -196,13 +199,13 @@ impl<T> Throttle<T> {
             || self.line.queue().first().map(|first| (first.terms.cost, first.terms.niceness));
         let returns = self.supply.take_returns(now, first);
         let (demand, spare_until) =
-            next_demand(now, slowest, &mut self.line, &mut self.supply, effects, &is_present);
-        if demand.is_none() && returns.is_empty() && !self.has_urgent_starts() {
+            next_demand(now, slowest, &mut self.line, &mut self.supply, effects, workers);
+        if demand.is_none() && returns.is_empty() && !self.supply.are_reports_due(now) {
             return None;
         }
         if Fault::GrantBeforeCommit.is_planted() {
-            let mut assignment = self.assignment(now, sequence, effects);
-            assignment.assign_uncommitted(demand.as_ref(), spare_until, &is_present);
+            let mut assignment = self.assignment(now, slowest, sequence, effects);
+            assignment.assign_uncommitted(demand.as_ref(), spare_until, workers);
         }
         Some(self.supply.propose(now, returns, demand, spare_until))
     }
@@ -212,17 +215,18 @@ impl<T> Throttle<T> {
     pub fn verdict(
         &mut self,
         now: Now,
+        slowest: Duration,
         verdict: &Verdict,
         sequence: &mut Sequence,
         effects: &mut Vec<Effect<T>>,
-        is_present: impl Fn(&T, Duration) -> bool,
+        workers: &impl Workers<T>,
     ) {
         if self.line.lanes().is_some() {
-            self.verdict_in_lanes(now, verdict, sequence, effects, &is_present);
-        } else if let Some(slots) = self.supply.verdict(now, verdict)
+            self.verdict_in_lanes(now, slowest, verdict, sequence, effects, workers);
+        } else if let Some(slots) = self.supply.verdict(verdict)
             && !Fault::GrantBeforeCommit.is_planted()
         {
-            self.assignment(now, sequence, effects).assign_new(slots, &is_present);
+            self.assignment(now, slowest, sequence, effects).assign_new(slots, workers);
         }
     }
 
@@ -262,17 +266,9 @@ impl<T> Throttle<T> {
         now: Now,
         slowest: Duration,
         sequence: &mut Sequence,
-        is_present: impl Fn(&T, Duration) -> bool,
+        workers: &impl Workers<T>,
     ) {
-        let slowest = self.supply.expected_delivery(slowest);
-        let delivery = self.supply.mirror().delivery_bound(now.ledger, slowest);
-        self.line.recall(delivery, sequence, is_present);
-    }
-
-    /// Whether reports of this charge's calls are missing, and their ages show how long deliveries
-    /// take. The age of a prefetched slot does not.
-    pub fn awaits_prompt_start(&self, charge: Charge) -> bool {
-        self.supply.starts().pending(charge).is_some_and(|pending| !pending.is_prefetched)
+        self.line.recall(now, slowest, &self.supply, sequence, workers);
     }
 
     /// Records the report of a call. Returns whether there may be room at another time than before.
@@ -284,21 +280,19 @@ impl<T> Throttle<T> {
         number: GrantNumber,
         report: CallReport,
     ) -> bool {
-        if self.awaits_prompt_start(charge) {
-            self.supply.mirror_mut().call_started(now.ledger, report.age, charge.delivery);
-        }
-        let starts = self.supply.slot_ended(now, charge, number, Some(report));
+        let Some(reports) = self.supply.slot_ended(now, charge, number, Some(report)) else {
+            return false;
+        };
         if let Some(lanes) = self.line.lanes_mut() {
-            lanes.started(starts);
+            lanes.reported(now, reports.scopes);
         }
-        !starts.is_empty()
+        true
     }
 
-    /// Whether reports are worth a proposal of their own: without them, the next owner would grant
-    /// the waiting requests too early.
-    #[inline]
-    fn has_urgent_starts(&self) -> bool {
-        !self.queue().is_empty() && self.supply.starts().may_postpone()
+    /// Whether a report may serve a waiting request, or get a proposal of its own.
+    #[must_use]
+    pub fn awaits_reports(&self) -> bool {
+        !self.queue().is_empty() || !self.supply.is_lightly_used()
     }
 
     /// Applies an adjustment that the ledger committed at `stamp`.
@@ -375,15 +369,26 @@ impl<T> Throttle<T> {
     /// needed, because a verdict is on its way or the connection is idle.
     #[must_use]
     pub fn next_wake(&self, now: Now) -> Option<Timestamp> {
-        if self.line.lanes().is_some() {
-            return self.next_wake_of_lanes(now);
-        }
+        let of_line = match self.line.lanes() {
+            Some(_) => self.next_wake_of_lanes(now),
+            None => self.next_wake_of_queue(now),
+        };
+        let may_propose = !self.has_proposal_in_flight() && self.line.grace_ends_at().is_none();
+        let reports_at = self.supply.next_reports_at(now).filter(|_| may_propose);
+        let share_at = self.supply.slow_share().next_wake();
+        let of_supply = [reports_at, share_at].into_iter().flatten().min();
+        of_line.into_iter().chain(of_supply.map(|at| now.local_time_of(at))).min()
+    }
+
+    /// The part of [`Throttle::next_wake`] for a connection without lanes.
+    fn next_wake_of_queue(&self, now: Now) -> Option<Timestamp> {
         let (slots, spares) = if self.has_proposal_in_flight() {
             (None, None)
         } else if let Some(grace_end) = self.line.grace_ends_at() {
             (Some(grace_end), None)
         } else if let Some(first) = self.queue().first() {
             let ready_at = self.line.forecast(now, &self.supply).ready_at(first);
+            let ready_at = ready_at.max(self.supply.slow_share().not_before());
             (Some(now.local_time_of(ready_at)), self.supply.spares().end_at())
         } else if !self.supply.spares().is_empty() {
             // It can't become idle before its spares are returned, which schedules it again.
@@ -460,18 +465,19 @@ impl<T> Throttle<T> {
     }
 
     /// When the ledger's record of the charges is enough: when none counts, or when nothing was
-    /// acquired for a while and the ledger lacks no start that matters.
+    /// acquired for a while and the ledger lacks no report that matters.
     ///
     /// This node may apply an entry later than the connection learns of it. So what has freed slots
     /// is remembered for a while: a copy of the older record would have no room.
     fn dispensable_at(&self, now: Now) -> Timestamp {
-        let starts = self.supply.starts();
-        let empty_at = now.local_time_of(starts.ledger_empty_at(self.limiter()));
+        let reports = self.supply.reports();
+        let empty_at = now.local_time_of(reports.ledger_empty_at(self.limiter()));
         let mut unused_at = self.last_acquire_at + UNUSED_FOR;
-        if unused_at <= now.local && !starts.is_empty() {
-            if !self.supply.is_lightly_used() || starts.may_postpone() {
+        // Only the owner remembers the readings from which a following limit learns its window.
+        if unused_at <= now.local && (!reports.is_empty() || self.limiter().is_following()) {
+            if !self.supply.is_lightly_used() {
                 unused_at = empty_at;
-            } else if starts.has_pending() {
+            } else if reports.has_pending() {
                 unused_at = self.last_acquire_at + CallReport::UNFINISHED;
             }
         }
@@ -497,11 +503,12 @@ impl<T> Throttle<T> {
     const fn assignment<'a>(
         &'a mut self,
         now: Now,
+        slowest: Duration,
         sequence: &'a mut Sequence,
         effects: &'a mut Vec<Effect<T>>,
     ) -> Assignment<'a, T> {
         let Self { line, supply, recent_grants, .. } = self;
-        Assignment { now, line, supply, recent_grants, sequence, effects }
+        Assignment { now, slowest, line, supply, recent_grants, sequence, effects }
     }
 }
 

@@ -1,177 +1,143 @@
 //! One charge whose calls have not all been reported, and what the reports so far add up to.
 
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use crate::cost::{Cost, Dimension};
+use crate::cost::Cost;
 use crate::grant::{CallReport, Charge, GrantNumber};
-use crate::ledger::ChargeStart;
-use crate::limiter::{Delayed, GuardTimes, Returned};
-use crate::time::{LedgerTime, nanos_of};
+use crate::limiter::{CallsReport, GuardTimes, Returned};
+use crate::scope::{ScopeName, Scoping};
+use crate::time::nanos_of;
 
-/// Delayed calls are grouped by their delay in steps of this part of the window. That bounds the
-/// size of a proposal, and a call counts too long by at most one step.
-const STEPS_PER_WINDOW: u64 = 32;
+/// Reported times are rounded up to this part of the window, so that calls with similar times share
+/// one report and one run in the ledger.
+const STEPS_PER_WINDOW: u32 = 1024;
+const SHORTEST_STEP: Duration = Duration::from_millis(1);
+const LONGEST_STEP: Duration = Duration::from_millis(10);
 
-/// Up to 64 grants from the number `first` on. A bit is set until its grant is reported.
+/// A grant without a report.
 #[derive(Debug)]
-struct AwaitedGrants {
-    first: u64,
-    bits: u64,
-}
-
-/// Calls with about the same delay. Each time is the highest of the group.
-#[derive(Debug, Default)]
-struct DelayedGroup {
-    step: u64,
-    calls: u64,
-    age: Duration,
-    returned_by: Duration,
-    excess: Duration,
+pub(super) struct AwaitedCall {
+    pub number: GrantNumber,
+    pub cost: Cost,
+    pub scoping: Option<Scoping>,
 }
 
 #[derive(Debug)]
 pub(super) struct PendingCharge {
     pub charge: Charge,
     pub times: GuardTimes,
-    /// Whether the charge has prefetched slots, whose ages include the wait for a request.
-    pub is_prefetched: bool,
-    /// Whether more of its slots may be granted.
-    pub is_open: bool,
     /// Sorted by number.
-    awaited: Vec<AwaitedGrants>,
-    missing: usize,
-    /// The most that one of its calls costs in any account.
-    highest_cost: Cost,
+    awaited: VecDeque<AwaitedCall>,
+    /// The cost of the awaited calls, and of the slots that may still be granted.
+    unreported: Cost,
+    /// The cost of the awaited calls in each scope.
+    unreported_in_scopes: BTreeMap<ScopeName, Cost>,
     /// The highest reported age of a grant at the start of its call.
     latest: Option<Duration>,
     /// The highest age of a grant when its call had returned, of those that report it.
     returned_by: Option<Duration>,
+    /// The most by which a reported call may have been delayed.
+    excess: Duration,
     /// Whether a call was reported without its duration.
     lacks_duration: bool,
-    /// Sorted by step.
-    delayed: Vec<DelayedGroup>,
 }
 
 impl PendingCharge {
-    pub(super) const fn new(charge: Charge, times: GuardTimes, is_prefetched: bool) -> Self {
+    pub(super) const fn new(charge: Charge, cost: Cost, times: GuardTimes) -> Self {
         Self {
             charge,
             times,
-            is_prefetched,
-            is_open: is_prefetched,
-            awaited: Vec::new(),
-            missing: 0,
-            highest_cost: Cost::ZERO,
+            awaited: VecDeque::new(),
+            unreported: cost,
+            unreported_in_scopes: BTreeMap::new(),
             latest: None,
             returned_by: None,
+            excess: Duration::ZERO,
             lacks_duration: false,
-            delayed: Vec::new(),
         }
     }
 
     /// Awaits the report of a grant, whose number is higher than all before.
     #[inline]
-    pub(super) fn add_grant(&mut self, number: GrantNumber, cost: Cost) {
-        let number = number.get();
-        match self.awaited.last_mut().filter(|last| number - last.first < 64) {
-            Some(last) => last.bits |= 1 << (number - last.first),
-            None => self.awaited.push(AwaitedGrants { first: number, bits: 1 }),
+    pub(super) fn add_call(&mut self, call: AwaitedCall) {
+        for scope in Scoping::scopes_of(call.scoping.as_ref()) {
+            let unreported = self.unreported_in_scopes.entry(scope.name().clone()).or_default();
+            *unreported = *unreported + scope.cost_of(call.cost);
         }
-        self.missing += 1;
-        self.highest_cost = self.highest_cost.max(cost);
+        self.awaited.push_back(call);
     }
 
-    /// Stops awaiting a grant. Returns false if the grant was not awaited.
+    /// Stops awaiting a grant. Returns `None` if the grant was not awaited.
     #[inline]
-    pub(super) fn remove_grant(&mut self, number: GrantNumber) -> bool {
-        let after = self.awaited.partition_point(|grants| grants.first <= number.get());
-        let Some(grants) = self.awaited.get_mut(after.wrapping_sub(1)) else { return false };
-        let offset = number.get() - grants.first;
-        if offset >= 64 || grants.bits & (1 << offset) == 0 {
-            return false;
+    pub(super) fn remove_call(&mut self, number: GrantNumber) -> Option<AwaitedCall> {
+        let call = match self.awaited.pop_front_if(|first| first.number == number) {
+            Some(first) => first,
+            None => {
+                let index = self.awaited.binary_search_by_key(&number, |call| call.number).ok()?;
+                self.awaited.remove(index)?
+            }
+        };
+        self.remove_unused(call.cost);
+        for scope in Scoping::scopes_of(call.scoping.as_ref()) {
+            if let Some(unreported) = self.unreported_in_scopes.get_mut(scope.name()) {
+                *unreported = *unreported - scope.cost_of(call.cost);
+            }
         }
-        grants.bits &= !(1 << offset);
-        self.missing -= 1;
-        true
+        Some(call)
+    }
+
+    /// Notes that slots of this cost will not be granted.
+    #[inline]
+    pub(super) fn remove_unused(&mut self, cost: Cost) {
+        self.unreported = self.unreported - cost;
     }
 
     /// Adds the report of a call, which may have been delayed by `excess`.
     #[inline]
     pub(super) fn record(&mut self, CallReport { age, duration }: CallReport, excess: Duration) {
-        let returned_by = duration.map(|duration| age.saturating_add(duration));
-        self.latest = self.latest.max(Some(age));
-        self.returned_by = self.returned_by.max(returned_by);
-        self.lacks_duration |= duration.is_none();
-        let guarded_until = age.min(self.charge.delivery) + self.times.long_window_guard;
-        // A small excess is the jitter of answers, for which the steady guard has room.
-        if let Some(returned_by) = returned_by
-            && (excess.saturating_mul(4) > self.times.covered
-                || returned_by.min(guarded_until) > self.charge.delivery)
-        {
-            self.record_delay(age.min(self.charge.delivery), returned_by, excess);
-        }
-    }
-
-    /// Counts each call without a report as if the call had started at the delivery bound, and were
-    /// still running.
-    pub(super) fn assume_unfinished(&mut self, excess: Duration) {
-        let report =
-            CallReport { age: self.charge.delivery, duration: Some(CallReport::UNFINISHED) };
-        (0..self.missing).for_each(|_| self.record(report, excess));
-    }
-
-    fn record_delay(&mut self, age: Duration, returned_by: Duration, excess: Duration) {
-        let delay = age + excess.min(self.times.window);
-        let step = nanos_of(delay) / nanos_of(self.times.window).div_ceil(STEPS_PER_WINDOW).max(1);
-        let index = self.delayed.partition_point(|group| group.step < step);
-        if self.delayed.get(index).is_none_or(|group| group.step != step) {
-            self.delayed.insert(index, DelayedGroup { step, ..DelayedGroup::default() });
-        }
-        if let Some(group) = self.delayed.get_mut(index) {
-            group.calls += 1;
-            group.age = group.age.max(age);
-            group.returned_by = group.returned_by.max(returned_by);
-            group.excess = group.excess.max(excess);
-        }
-    }
-
-    #[inline]
-    pub(super) const fn is_complete(&self) -> bool {
-        self.missing == 0 && !self.is_open
-    }
-
-    /// When missing reports must no longer hold up those of slow calls, because the charge is about
-    /// to leave the window. `None` if no call has outlasted the delivery bound.
-    #[inline]
-    pub(super) fn overdue_at(&self) -> Option<LedgerTime> {
-        (self.returned_by > Some(self.charge.delivery))
-            .then(|| self.charge.counted_from() + self.times.window)
-    }
-
-    /// Appends what the ledger must learn: the start of the whole charge, and then its delayed
-    /// calls, the latest first. A call without a report counts from the latest allowed start.
-    pub(super) fn conclude(self, starts: &mut Vec<ChargeStart>) {
-        let (charge, has_all) = (self.charge, self.is_complete());
-        let is_complete = has_all && !self.lacks_duration && !self.times.has_fixed_guard;
-        let returned = self.returned_by.map(|by| Returned { by, is_complete });
-        let latest = if has_all { self.latest } else { Some(charge.delivery) };
-        let Some(age) = latest.filter(|age| *age < charge.delivery || returned.is_some()) else {
-            return;
-        };
-        if starts.is_empty() {
-            starts.reserve_exact(1);
-        }
-        starts.push(ChargeStart { charge, age, returned, delayed: None });
-        starts.extend(self.delayed.iter().rev().map(|group| {
-            let cost = Dimension::ALL.into_iter().fold(Cost::ZERO, |cost, dimension| {
-                cost.with(dimension, self.highest_cost.along(dimension).saturating_mul(group.calls))
-            });
-            ChargeStart {
-                charge,
-                age: group.age,
-                returned: Some(Returned { by: group.returned_by, is_complete: true }),
-                delayed: Some(Delayed { cost, excess: group.excess }),
+        self.latest = self.raised(self.latest, age);
+        match duration {
+            Some(duration) => {
+                self.returned_by = self.raised(self.returned_by, age.saturating_add(duration));
             }
-        }));
+            None => self.lacks_duration = true,
+        }
+        self.excess = self.raised(Some(self.excess), excess).unwrap_or_default();
+    }
+
+    /// The highest time so far, with `time`. The first time is exact, and later ones rise in steps.
+    #[inline]
+    fn raised(&self, highest: Option<Duration>, time: Duration) -> Option<Duration> {
+        if highest.is_none_or(|highest| time <= highest) {
+            return highest.or(Some(time));
+        }
+        let step = (self.times.window / STEPS_PER_WINDOW).clamp(SHORTEST_STEP, LONGEST_STEP);
+        let rounded = nanos_of(time).checked_next_multiple_of(nanos_of(step));
+        Some(rounded.map_or(time, Duration::from_nanos))
+    }
+
+    #[inline]
+    pub(super) fn is_complete(&self) -> bool {
+        self.unreported == Cost::ZERO
+    }
+
+    /// What the connection's account must learn.
+    #[inline]
+    pub(super) fn report(&self) -> CallsReport {
+        let is_complete = !self.lacks_duration && !self.times.has_fixed_guard;
+        CallsReport {
+            charge: self.charge,
+            age: self.latest.unwrap_or_default(),
+            returned: self.returned_by.map(|by| Returned { by, is_complete }),
+            excess: self.excess,
+            unreported: self.unreported,
+        }
+    }
+
+    /// What the account of a scope must learn.
+    pub(super) fn report_in(&self, scope: &ScopeName) -> Option<CallsReport> {
+        let unreported = *self.unreported_in_scopes.get(scope)?;
+        Some(CallsReport { unreported, ..self.report() })
     }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::lanes::{Lanes, StepContext};
 use super::mirror::Mirror;
+use super::workers::Workers;
 use super::{Effect, Now, Throttle};
 use crate::grant::Sequence;
 use crate::key::ConnectionKey;
@@ -111,25 +112,24 @@ impl<T> Throttle<T> {
         slowest: Duration,
         sequence: &mut Sequence,
         effects: &mut Vec<Effect<T>>,
-        is_present: &impl Fn(&T, Duration) -> bool,
+        workers: &impl Workers<T>,
     ) -> Option<Action> {
         let may_propose = self.line.open(now.local, sequence) && !self.has_proposal_in_flight();
-        let has_urgent_starts = self.has_urgent_starts();
+        let are_reports_due = self.supply.are_reports_due(now);
         let (lanes, queue) = self.line.lanes_and_queue()?;
         lanes.sweep_policies(now);
         let returns = if may_propose { self.supply.take_returns(now, || None) } else { Vec::new() };
-        let mut step =
-            StepContext { now, slowest, queue, mirror: self.supply.mirror_mut(), effects };
+        let (mirror, slow_share) = self.supply.mirror_and_share();
+        let mut step = StepContext { now, slowest, queue, mirror, slow_share, effects };
         if !may_propose {
             lanes.settle(&mut step);
             lanes.evict_unused_scopes(now);
             return None;
         }
-        let demand = lanes.plan(&mut step, is_present);
+        let demand = lanes.plan(&mut step, workers);
         lanes.evict_unused_scopes(now);
         let unserved = lanes.unserved(queue);
-        let has_reports =
-            has_urgent_starts || lanes.has_reports() || self.supply.mirror().has_news();
+        let has_reports = are_reports_due || lanes.has_reports() || self.supply.mirror().has_news();
         let action = (demand.is_some() || !returns.is_empty() || has_reports).then(|| {
             let own = self.supply.propose(now, returns, demand, None);
             lanes.propose(now, own, self.supply.mirror_mut())
@@ -138,7 +138,7 @@ impl<T> Throttle<T> {
         self.line.turn_away(now, unserved, (&mut self.supply, sequence), effects);
         if action.is_none() && has_refused {
             // Another request is first now.
-            return self.poll_lanes(now, slowest, sequence, effects, is_present);
+            return self.poll_lanes(now, slowest, sequence, effects, workers);
         }
         if action.is_none() {
             self.line.drop_unused_lanes(now);
@@ -150,18 +150,19 @@ impl<T> Throttle<T> {
     pub(super) fn verdict_in_lanes(
         &mut self,
         now: Now,
+        slowest: Duration,
         verdict: &Verdict,
         sequence: &mut Sequence,
         effects: &mut Vec<Effect<T>>,
-        is_present: &impl Fn(&T, Duration) -> bool,
+        workers: &impl Workers<T>,
     ) {
-        let slots = self.supply.verdict(now, verdict);
+        let slots = self.supply.verdict(verdict);
         let charge = slots.as_ref().map(|slots| slots.charge);
         if let Some(lanes) = self.line.lanes_mut() {
             lanes.verdict(verdict, charge.map(|charge| charge.delivery).unwrap_or_default());
         }
         if let Some(slots) = slots {
-            self.assignment(now, sequence, effects).assign_in_lanes(slots, is_present);
+            self.assignment(now, slowest, sequence, effects).assign_in_lanes(slots, workers);
         }
         if let Some(lanes) = self.line.lanes_mut() {
             lanes.close_proposal(now, charge);

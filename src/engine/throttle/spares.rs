@@ -27,8 +27,8 @@ const FEWEST: Cost = Cost::of(4);
 /// Spares are replaced when at most this part of them is left.
 const REPLACED_AT: u64 = 8;
 
-/// The longest time that one charge provides for. All its slots count from its last call, so one
-/// window later a backlog waits for up to this time, plus the overtime.
+/// The longest time that one charge provides for. A bucket counts all slots of a charge from its last
+/// call, so a backlog then waits for up to this time, plus the overtime.
 const LONGEST_TIME: Duration = Duration::from_millis(500);
 
 /// How much longer spares are kept, for requests that come later than expected.
@@ -143,8 +143,9 @@ impl Spares {
         let room = mirror.spare_room(now.ledger, demanded);
         let (spares, time) = limited(expected, period, room);
         let left = self.cost();
-        let for_delivery = mirror.delivery_bound(now.ledger, slowest);
-        let delivery = for_delivery + time;
+        let for_delivery = mirror.delivery_bounds(slowest).usual;
+        let delivery = (for_delivery + time)
+            .max(demand.as_ref().map_or(Duration::ZERO, |demand| demand.delivery));
         if !FEWEST.fits_in(spares)
             || left.units > spares.units / REPLACED_AT
             || delivery > MAX_DELIVERY

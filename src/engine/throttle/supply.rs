@@ -1,9 +1,9 @@
 //! A connection's dealings with the ledger: the slots that it demands, keeps and returns.
 //!
 //! ```text
-//! demand, Returns, Starts ──► InFlight ──► ledger ──► verdict ──► Mirror
-//!            ▲                                           │
-//!            └──── Spares ◄── slots without a taker ◄────┴──► charged slots
+//! demand, Returns, Reports ──► InFlight ──► ledger ──► verdict ──► Mirror
+//!            ▲                                            │
+//!            └───── Spares ◄── slots without a taker ◄────┴──► charged slots
 //! ```
 //!
 //! Promises: at most one proposal is in flight. A charged slot that is not granted becomes a spare
@@ -16,13 +16,14 @@ use super::Now;
 use super::in_flight::{ChargedSlots, InFlight};
 use super::mirror::Mirror;
 use super::pending_charge::PendingCharge;
+use super::reports::{NewReports, Reports};
 use super::returns::Returns;
+use super::slow_share::SlowShare;
 use super::spares::Spares;
-use super::starts::Starts;
 use crate::cost::Cost;
 use crate::grant::{CallReport, Charge, GrantNumber};
 use crate::hold::HoldId;
-use crate::ledger::{Action, AdjustmentOutcome, ChargeStart, Charged, Demand, SlotReturn, Verdict};
+use crate::ledger::{Action, AdjustmentOutcome, Charged, Demand, SlotReturn, Verdict};
 use crate::limiter::{GuardTimes, Limiter};
 use crate::rate::{Limits, Niceness};
 use crate::time::{LedgerTime, Timestamp};
@@ -34,18 +35,23 @@ pub(super) struct Supply {
     in_flight: Option<InFlight>,
     spares: Spares,
     returns: Returns,
-    starts: Starts,
+    reports: Reports,
+    slow_share: SlowShare,
     /// Whether the limits were lightly used after the last charge.
     is_lightly_used: bool,
-    /// [`ChargedSlots::late_commit`] of the last charge.
-    late_commit: Duration,
 }
 
 impl Supply {
     pub(super) fn new(limiter: Limiter) -> Self {
-        let (in_flight, spares, returns, starts, late_commit) = Default::default();
-        let mirror = Mirror::new(limiter);
-        Self { mirror, in_flight, spares, returns, starts, is_lightly_used: true, late_commit }
+        Self {
+            mirror: Mirror::new(limiter),
+            in_flight: None,
+            spares: Spares::default(),
+            returns: Returns::default(),
+            reports: Reports::default(),
+            slow_share: SlowShare::default(),
+            is_lightly_used: true,
+        }
     }
 
     #[inline]
@@ -75,8 +81,41 @@ impl Supply {
     }
 
     #[inline]
-    pub(super) const fn starts(&self) -> &Starts {
-        &self.starts
+    pub(super) const fn reports(&self) -> &Reports {
+        &self.reports
+    }
+
+    #[inline]
+    pub(super) const fn slow_share(&self) -> &SlowShare {
+        &self.slow_share
+    }
+
+    /// The mirror as [`Supply::mirror_mut`] returns it, and the share of very slow workers.
+    #[inline]
+    pub(super) const fn mirror_and_share(&mut self) -> (&mut Mirror, &mut SlowShare) {
+        (&mut self.mirror, &mut self.slow_share)
+    }
+
+    /// Whether very slow workers must be passed over.
+    #[inline]
+    pub(super) fn is_slow_share_full(&self, now: Now) -> bool {
+        self.slow_share.is_full(now.ledger, self.limiter(), Cost::ZERO)
+    }
+
+    /// Whether reports have waited long enough for a proposal of their own. Those of a lightly used
+    /// connection never get one.
+    #[inline]
+    pub(super) fn are_reports_due(&self, now: Now) -> bool {
+        !self.is_lightly_used && self.reports.due_at().is_some_and(|at| at <= now.ledger)
+    }
+
+    /// When reports are due or expected.
+    #[inline]
+    pub(super) fn next_reports_at(&self, now: Now) -> Option<LedgerTime> {
+        if self.is_lightly_used {
+            return None;
+        }
+        self.reports.due_at().or_else(|| self.reports.expected_at(now.ledger))
     }
 
     #[inline]
@@ -88,13 +127,6 @@ impl Supply {
     #[inline]
     pub(super) fn is_demanding(&self) -> bool {
         self.in_flight.as_ref().is_some_and(InFlight::has_demand)
-    }
-
-    /// The delivery time that the next demand allows for. `slowest` notices slow commits only
-    /// after four of them, so a demand whose slots have expired would otherwise fail as often.
-    #[inline]
-    pub(super) fn expected_delivery(&self, slowest: Duration) -> Duration {
-        slowest.max(self.late_commit)
     }
 
     /// Whether no slot is demanded, kept, or on its way back.
@@ -112,7 +144,7 @@ impl Supply {
         first: impl FnOnce() -> Option<(Cost, Niceness)>,
     ) -> Vec<SlotReturn> {
         if !self.spares.is_empty() && self.spares.obstruct(now, first(), &self.mirror) {
-            self.return_spares();
+            self.return_spares(now.ledger);
         }
         self.returns.take(now.ledger, &mut self.mirror)
     }
@@ -128,7 +160,7 @@ impl Supply {
         self.spares.add_to(demand, now, slowest, &mut self.mirror)
     }
 
-    /// Makes the next proposal, which also reports the starts. None may be in flight.
+    /// Makes the next proposal, which also has the reports. None may be in flight.
     #[inline]
     pub(super) fn propose(
         &mut self,
@@ -137,15 +169,15 @@ impl Supply {
         demand: Option<Demand>,
         spare_until: Option<Timestamp>,
     ) -> Action {
-        let starts = self.starts.take_unreported();
+        let reports = self.reports.take_unsent();
         self.in_flight =
-            Some(InFlight::new(now.local, &returns, &starts, demand.as_ref(), spare_until));
-        Action::Slots { returns, starts, demand }
+            Some(InFlight::new(now.local, &returns, &reports, demand.as_ref(), spare_until));
+        Action::Slots { returns, starts: Vec::new(), demand, reports }
     }
 
-    /// The ledger may have room once it knows of the latest starts and returns.
+    /// The ledger may have room once it knows of the latest reports and returns.
     fn refused(&mut self, in_flight: &InFlight, stamp: LedgerTime, at: LedgerTime) {
-        if !self.starts.has_unreported() && self.returns.is_empty() {
+        if !self.reports.has_unsent() && self.returns.is_empty() {
             in_flight.refused(&mut self.mirror, stamp, at);
         }
     }
@@ -153,12 +185,7 @@ impl Supply {
     /// Applies the ledger's answer to the proposal in flight, and returns the slots that it has
     /// charged. Pass what is left of them to [`Supply::keep_or_return`].
     #[inline]
-    pub(super) fn verdict(&mut self, now: Now, verdict: &Verdict) -> Option<ChargedSlots> {
-        self.apply(verdict).inspect(|slots| self.late_commit = slots.late_commit(now))
-    }
-
-    #[inline]
-    fn apply(&mut self, verdict: &Verdict) -> Option<ChargedSlots> {
+    pub(super) fn verdict(&mut self, verdict: &Verdict) -> Option<ChargedSlots> {
         let in_flight = self.in_flight.take()?;
         match *verdict {
             Verdict::Charged { stamp, cost } => {
@@ -179,9 +206,9 @@ impl Supply {
                 return Some(ChargedSlots { places, ..slots });
             }
             Verdict::Moved { .. } => {
-                let (returns, starts) = in_flight.into_reports();
+                let (returns, reports) = in_flight.into_reports();
                 self.returns.propose_again(returns);
-                self.starts.report_again(starts);
+                self.reports.send_again(reports);
             }
             Verdict::Done { .. } | Verdict::Adjusted { .. } | Verdict::Leased { .. } => {}
         }
@@ -203,7 +230,13 @@ impl Supply {
         for unused in SlotReturn::unused(slots.charge, slots.cost, slots.places) {
             self.returns.add(unused);
         }
-        self.mirror.record_starts(self.starts.close(slots.charge));
+        self.report_unused(now.ledger, slots.charge, slots.cost);
+    }
+
+    fn report_unused(&mut self, now: LedgerTime, charge: Charge, cost: Cost) {
+        if let Some(report) = self.reports.return_unused(now, charge, cost) {
+            self.mirror.record_report(now, &report);
+        }
     }
 
     /// Counts a grant, to know how many spares the connection needs.
@@ -223,7 +256,7 @@ impl Supply {
         self.is_lightly_used = self.mirror.is_lightly_used(now.ledger);
         let all = self.limiter().guard_times().into_iter().chain(of_scopes);
         if let Some(times) = all.reduce(GuardTimes::and) {
-            self.starts.track(slots.charge, times, slots.spare_until.is_some());
+            self.reports.track(slots.charge, slots.cost, times);
         }
     }
 
@@ -232,14 +265,14 @@ impl Supply {
         self.is_lightly_used
     }
 
-    /// See [`Starts::pending`].
+    /// See [`Reports::pending_mut`].
     #[inline]
     pub(super) fn pending_mut(&mut self, charge: Charge) -> Option<&mut PendingCharge> {
-        self.starts.pending_mut(charge)
+        self.reports.pending_mut(charge)
     }
 
-    /// Records the report of a call, or `None` if it will not start. If it was the last one of
-    /// its charge, returns the starts. There may be room earlier than before then.
+    /// Records the report of a call, or `None` if it will not start. There may be room earlier than
+    /// before, unless the result is `None`.
     #[inline]
     pub(super) fn slot_ended(
         &mut self,
@@ -247,22 +280,13 @@ impl Supply {
         charge: Charge,
         number: GrantNumber,
         report: Option<CallReport>,
-    ) -> &[ChargeStart] {
-        let starts = self.starts.slot_ended(now.ledger, charge, number, report);
-        self.mirror.record_starts(starts);
-        starts
-    }
-
-    /// See [`Starts::conclude_overdue`].
-    pub(super) fn conclude_overdue(&mut self, now: Now) -> &[ChargeStart] {
-        let starts = self.starts.conclude_overdue(now.ledger);
-        self.mirror.record_starts(starts);
-        starts
-    }
-
-    /// See [`Starts::abandon_newest`].
-    pub(super) fn abandon_newest(&mut self, now: Now) -> &[ChargeStart] {
-        self.starts.abandon_newest(now.ledger)
+    ) -> Option<NewReports> {
+        let reports = self.reports.slot_ended(now.ledger, charge, number, report)?;
+        self.mirror.record_report(now.ledger, &reports.connection);
+        if !self.slow_share.release(number) && report.is_some() {
+            self.slow_share.note_prompt(now.ledger, self.mirror.limiter());
+        }
+        Some(reports)
     }
 
     /// Takes back a granted slot that was not used. Returns what [`Supply::slot_ended`] does.
@@ -271,7 +295,7 @@ impl Supply {
         now: Now,
         slot: SlotReturn,
         number: GrantNumber,
-    ) -> &[ChargeStart] {
+    ) -> Option<NewReports> {
         let places = self.limiter().place_of(HoldId { stamp: slot.charge.stamp, grant: number });
         self.returns.add(SlotReturn { places, ..slot });
         self.mirror.ungrant(now.ledger, slot, number);
@@ -282,34 +306,34 @@ impl Supply {
     pub(super) fn adjusted(&mut self, stamp: LedgerTime, outcome: &AdjustmentOutcome) {
         self.mirror.adjusted(stamp, outcome);
         if let AdjustmentOutcome::Paused { .. } = outcome {
-            self.return_spares();
+            self.return_spares(stamp);
         } else if let AdjustmentOutcome::Reset(()) = outcome {
             // Their charges are gone, so they would be granted beyond the limit.
             self.spares.discard();
             // A lost report would keep the connection in memory for a whole window.
-            self.starts = Starts::default();
+            self.reports = Reports::default();
         }
     }
 
     /// Replaces the operator's limits.
     pub(super) fn set_policy(&mut self, now: Now, policy: Option<Limits>) {
-        self.return_spares();
+        self.return_spares(now.ledger);
         // The mirror may learn the new limits only from the next request.
         self.spares.forget_use();
         self.mirror.set_policy(now.ledger, policy);
     }
 
     /// Gives up the spares and the ledger's last answer, which were based on former limits.
-    pub(super) fn limits_replaced(&mut self) {
-        self.return_spares();
+    pub(super) fn limits_replaced(&mut self, now: Now) {
+        self.return_spares(now.ledger);
         self.mirror.forget_refusal();
     }
 
     /// Returns all spare slots. Those of the proposal in flight follow with its verdict.
-    pub(super) fn return_spares(&mut self) {
+    pub(super) fn return_spares(&mut self, now: LedgerTime) {
         for given_back in self.spares.take_all() {
             self.returns.add(given_back);
-            self.mirror.record_starts(self.starts.close(given_back.charge));
+            self.report_unused(now, given_back.charge, given_back.cost);
         }
         if let Some(in_flight) = &mut self.in_flight {
             in_flight.give_up_spares();
@@ -341,7 +365,7 @@ mod tests {
     }
 
     fn charge(supply: &mut Supply) {
-        let slots = supply.verdict(NOW, &CHARGED).unwrap();
+        let slots = supply.verdict(&CHARGED).unwrap();
         supply.keep_or_return(NOW, slots);
     }
 
@@ -353,7 +377,7 @@ mod tests {
     fn a_verdict_brings_its_slots_once() {
         let mut supply = demanding();
         charge(&mut supply);
-        assert!(supply.verdict(NOW, &CHARGED).is_none());
+        assert!(supply.verdict(&CHARGED).is_none());
         assert_eq!((supply.spares().charges(), returned(&mut supply)), (1, 0));
     }
 

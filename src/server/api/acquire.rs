@@ -124,6 +124,6 @@ mod tests {
         }
         // In bytes. There may be 100,000 of them.
         let size = output_size(run_acquire);
-        assert!(size <= 432, "{size}");
+        assert!(size <= 496, "{size}");
     }
 }

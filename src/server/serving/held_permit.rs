@@ -45,6 +45,11 @@ impl HeldPermit {
         self.clock.now().saturating_since(self.grant().proposed_at)
     }
 
+    /// The time since the owner has handed out the slot.
+    pub(crate) fn time_since_grant(&self) -> Duration {
+        self.clock.now().saturating_since(self.grant().released_at)
+    }
+
     /// The node that owns the connection, if it is another one.
     pub(crate) fn remote_owner(&self) -> Option<NodeId> {
         self.routed.slot.remote_owner()

@@ -7,15 +7,17 @@ use super::HeldPermit;
 use crate::client::{
     AcquireError, Hold, PermitRef, ReconcileError, Reconciled, Renewal, Throttler,
 };
+use crate::clock::Clock;
 use crate::engine::acquire_request::{AcquireRequest, WaitBounds};
 use crate::engine::cost::Cost;
 use crate::engine::grant::{NodeId, RequestId};
 use crate::engine::invalid::InvalidInput;
 use crate::engine::key::ConnectionKey;
 use crate::engine::ledger::Adjustment;
+use crate::engine::session::{Worker, WorkerId};
 use crate::engine::throttle::{Explained, Patience};
 use crate::readings::Found;
-use crate::router::Router;
+use crate::router::{Caller, Router};
 use crate::wire::fields::BadField;
 use crate::wire::v1;
 
@@ -28,11 +30,43 @@ struct Shared {
     router: Arc<Router>,
     /// Keeps the holds of the gateway's calls.
     throttler: Throttler,
+    /// The worker that starts the calls, if they are those of a session.
+    worker: Option<Arc<Worker>>,
 }
 
 impl Slots {
     pub(crate) fn new(router: Arc<Router>) -> Self {
-        Self(Arc::new(Shared { throttler: Throttler::new(Arc::clone(&router)), router }))
+        Self(Arc::new(Shared {
+            throttler: Throttler::new(Arc::clone(&router)),
+            router,
+            worker: None,
+        }))
+    }
+
+    /// The same slots for the requests of one worker.
+    pub(crate) fn of_worker(&self, worker: Arc<Worker>) -> Self {
+        let Shared { router, throttler, .. } = &*self.0;
+        let shared = Shared {
+            router: Arc::clone(router),
+            throttler: throttler.clone(),
+            worker: Some(worker),
+        };
+        Self(Arc::new(shared))
+    }
+
+    /// See [`Router::new_worker_id`].
+    pub(crate) fn new_worker_id(&self) -> WorkerId {
+        self.0.router.new_worker_id()
+    }
+
+    /// See [`Router::recall_workers`].
+    pub(crate) fn recall_workers(&self) {
+        self.0.router.recall_workers();
+    }
+
+    /// The clock of this node's router and owners.
+    pub(crate) fn clock(&self) -> Clock {
+        self.0.router.clock()
     }
 
     /// The patience of a request that arrives now.
@@ -55,7 +89,10 @@ impl Slots {
         &self,
         request: &AcquireRequest,
     ) -> impl Future<Output = Result<HeldPermit, AcquireError>> + Send {
-        async move { Ok(HeldPermit::new(self.0.router.acquire(request).await?, self.0.router.clock())) }
+        async move {
+            let caller = self.0.worker.as_ref().map_or(Caller::Unwatched, Caller::Session);
+            Ok(HeldPermit::new(self.0.router.acquire_for(request, caller).await?, self.clock()))
+        }
     }
 
     /// Returns an unused slot to its limits. Returns `false` if the permit is no longer open. A

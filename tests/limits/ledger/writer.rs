@@ -116,7 +116,7 @@ impl Writer {
             }
             DraftAction::Slots { returns, starts, demand } => {
                 let (returns, starts) = self.reports(&key, (returns, starts));
-                Action::Slots { returns, starts, demand }
+                Action::Slots { returns, starts, demand, reports: Vec::new() }
             }
             DraftAction::Scoped { mut reports, demand, limits, calls } => {
                 key = key.without_scope();
@@ -131,6 +131,7 @@ impl Writer {
                         starts,
                         demand: Some((limits, demand.class)),
                         budgets: Vec::new(),
+                        reports: Vec::new(),
                     }
                 };
                 let scopes = reports.into_iter().zip(limits).enumerate().map(scope).collect();
@@ -142,6 +143,7 @@ impl Writer {
                     scopes,
                     calls,
                     budgets: Vec::new(),
+                    reports: Vec::new(),
                 }))
             }
         };

@@ -141,6 +141,7 @@ impl Cluster {
             name: scope(),
             returns: Vec::new(),
             starts: Vec::new(),
+            reports: Vec::new(),
             demand: Some((limits.clone(), class)),
             budgets: Vec::new(),
         });

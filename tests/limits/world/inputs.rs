@@ -7,6 +7,7 @@ use turnstile_engine::grant::RequestId;
 use turnstile_engine::ledger::{Action, Adjustment, AdjustmentOutcome, Command};
 use turnstile_engine::rate::{Limits, Niceness};
 use turnstile_engine::terms::{JobCall, Terms};
+use turnstile_engine::throttle::PromptWorkers;
 use turnstile_engine::throttle::{Acquire, Patience, ThrottleConfig};
 use turnstile_engine::time::LedgerTime;
 
@@ -51,7 +52,7 @@ impl World {
     pub(crate) fn reconnect_all(&mut self) {
         self.silent.clear();
         let slowest = self.slowest.get(self.now);
-        self.throttle.recall(self.clocks(), slowest, &mut self.sequence, |_, _| true);
+        self.throttle.recall(self.clocks(), slowest, &mut self.sequence, &PromptWorkers);
         self.run_owner(Vec::new());
     }
 

@@ -84,7 +84,12 @@ impl Fleet {
                 most,
                 class: Default::default(),
             });
-            let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand };
+            let action = Action::Slots {
+                returns: Vec::new(),
+                starts: Vec::new(),
+                reports: Vec::new(),
+                demand,
+            };
             Proposal { epoch, key: ConnectionKey::new("platform", name).unwrap(), action }
         });
         let proposals = proposals.collect();

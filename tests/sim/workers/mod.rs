@@ -1,7 +1,9 @@
 //! Slow workers with default margins: stalls, busy event loops, and delays before a call arrives.
 
+mod late;
 mod neutral;
 mod run;
+mod worker;
 
 use std::time::Duration;
 
@@ -11,7 +13,8 @@ use turnstile_engine::cost::Dimension;
 use turnstile_engine::rate::{Limits, RateLimit};
 
 use self::neutral::Neutral;
-use self::run::{Call, Run, Worker};
+use self::run::{Call, Run};
+use self::worker::Worker;
 use crate::support::seeds::{env_number, on_all_cores};
 
 const fn ms(millis: u64) -> Duration {
@@ -50,7 +53,7 @@ fn a_worker_that_computes_in_slices_is_served_in_order() {
 
 #[test]
 #[should_panic(expected = "only 0 calls have started")]
-fn late_grants_do_not_widen_a_stated_delivery_bound() {
+fn a_stated_delivery_bound_does_not_follow_the_worker() {
     let worker = Worker { slice: ms(900), ..Worker::default() };
     let stated = limit(10, 1).with_delivery_bound(ms(300)).unwrap();
     Run::new(stated, [Call { worker, ..call(0, 1, 1) }]).finish();
@@ -63,7 +66,7 @@ fn requests_keep_their_order_however_long_their_worker_stalls() {
             let worker = Worker { stall: ms(900)..ms(end), ..Worker::default() };
             let calls = (0..80).map(|n| Call { worker: worker.clone(), ..call(n, 1, 1) });
             let run = change.apply(Run::new(limit(2, 1), calls)).finish();
-            assert!(run.late_grants > 0 && run.starts.is_sorted(), "{change:?}: {:?}", run.starts);
+            assert!(run.starts.is_sorted(), "{change:?}: {:?}", run.starts);
         }
     }
 }
@@ -207,7 +210,7 @@ fn run_seed(seed: u64) {
     let workers = [
         Worker::default(),
         Worker { slice: ms(random.random_range(1..200)), ..Worker::default() },
-        Worker { slice: ms(random.random_range(0..3_000)), stall },
+        Worker { slice: ms(random.random_range(0..3_000)), stall, ..Worker::default() },
     ];
     let (answer, spread) = (random.random_range(1..100), random.random_range(1..8 * window));
     let change = Neutral::ALL[random.random_range(0..Neutral::ALL.len())];

@@ -1,40 +1,27 @@
 //! Workers that follow the session protocol, a real owner and ledger, and a platform.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
+use std::num::NonZeroU64;
+use std::sync::Arc;
 use std::time::Duration;
 
 use turnstile_engine::grant::{Attempt, CallReport, Grant, StartReport};
-use turnstile_engine::rate::{Limits, RateLimit};
+use turnstile_engine::rate::{Limits, Niceness, RateLimit};
 use turnstile_engine::scope::Scoping;
+use turnstile_engine::session::{self, WorkerId, WorkerWatch};
 use turnstile_engine::shard::StartedCall;
+use turnstile_engine::terms::stated_delivery_bound;
 use turnstile_engine::throttle::Acquire;
 use turnstile_engine::time::Timestamp;
 
-use crate::support::owner::{Owner, request};
-
-/// An event loop. All times count from the beginning of the run.
-#[derive(Debug, Clone, Default)]
-pub struct Worker {
-    /// How long the worker computes between two turns of its loop.
-    pub slice: Duration,
-    /// When the worker does nothing at all.
-    pub stall: Range<Duration>,
-}
-
-impl Worker {
-    /// When the worker handles what becomes ready at `at`.
-    fn next_turn(&self, at: Duration) -> Duration {
-        let slices = at.as_nanos().checked_div(self.slice.as_nanos());
-        let turn = slices.map_or(at, |count| self.slice * u32::try_from(count + 1).unwrap());
-        if self.stall.contains(&turn) { self.stall.end } else { turn }
-    }
-}
+use super::worker::{SESSION_TIMEOUT, Session, Worker};
+use crate::support::owner::{Caller, Owner, request};
 
 #[derive(Debug, Clone, Default)]
 pub struct Call {
     pub made_at: Duration,
     pub worker: Worker,
+    pub niceness: u32,
     /// The time from getting a socket to the arrival at the platform.
     pub delay: Duration,
     /// The time from that arrival to the answer.
@@ -45,8 +32,27 @@ pub struct Call {
 enum Event {
     Send(usize),
     Receive(usize, Grant),
-    Report(StartedCall),
+    /// With the index and the number of its session.
+    Report(StartedCall, usize, u64),
+    /// The timer of the session with this index.
+    Timestamp(usize),
+    /// The node checks whether this session is silent.
+    Timeout(usize),
     FailOver,
+}
+
+/// The request of a call.
+#[derive(Clone, Default)]
+struct Request {
+    /// The index of its worker's session.
+    session: usize,
+    /// The number of the session in which it was last sent.
+    sent_in: u64,
+    times_sent: u64,
+    misses: u32,
+    /// How late its worker was for the last grant.
+    late_by: Duration,
+    caller: Option<Caller>,
 }
 
 pub struct Run {
@@ -57,11 +63,12 @@ pub struct Run {
     /// The numbers of the calls with their starts, in the order of these.
     pub starts: Vec<(usize, Duration)>,
     pub late_grants: usize,
+    pub closed_sessions: usize,
     pub prefetched_grants: usize,
     arrivals: Vec<Duration>,
-    calls: Vec<Call>,
-    /// How often each call has sent its request, and whether the request waits at the owner.
-    sent: Vec<(u64, bool)>,
+    pub calls: Vec<Call>,
+    requests: Vec<Request>,
+    sessions: Vec<Session>,
     owner: Owner,
     origin: Timestamp,
     events: BTreeMap<(Duration, usize), Event>,
@@ -73,17 +80,27 @@ impl Run {
         let (mut owner, calls) = (Owner::new(), Vec::from_iter(calls));
         owner.commit_delay = Duration::from_millis(2);
         let sends = calls.iter().enumerate().map(|(n, call)| ((call.made_at, n), Event::Send(n)));
+        let mut sessions = Vec::<Session>::new();
+        let mut requests = Vec::new();
+        for call in &calls {
+            let known = sessions.iter().position(|session| session.worker == call.worker);
+            requests
+                .push(Request { session: known.unwrap_or(sessions.len()), ..Request::default() });
+            sessions.extend(known.is_none().then(|| Session::new(call.worker.clone())));
+        }
         Self {
             limits: limit.into(),
             scoping: None,
             sockets: Vec::new(),
             starts: Vec::new(),
             late_grants: 0,
+            closed_sessions: 0,
             prefetched_grants: 0,
             arrivals: Vec::new(),
             events: sends.collect(),
             scheduled: calls.len(),
-            sent: vec![(0, false); calls.len()],
+            requests,
+            sessions,
             calls,
             origin: owner.now,
             owner,
@@ -95,18 +112,30 @@ impl Run {
     }
 
     /// Runs until all calls have started.
-    pub fn finish(mut self) -> Self {
-        const END: Duration = Duration::from_hours(2);
-        while self.starts.len() < self.calls.len() {
-            assert!(self.now() < END, "only {} calls have started", self.starts.len());
-            let next = self.events.keys().next().map_or(END, |(at, _)| *at);
+    pub fn finish(self) -> Self {
+        let run = self.until(Duration::from_hours(2));
+        assert!(
+            run.starts.len() == run.calls.len(),
+            "only {} calls have started",
+            run.starts.len()
+        );
+        run
+    }
+
+    /// Runs until `end`, or until all calls have started.
+    pub fn until(mut self, end: Duration) -> Self {
+        while self.starts.len() < self.calls.len() && self.now() < end {
+            let next = self.events.keys().next().map_or(end, |(at, _)| end.min(*at));
             if !self.owner.step(self.origin + next)
+                && next < end
                 && let Some((_, event)) = self.events.pop_first()
             {
                 self.handle(event);
             }
             for (number, answer) in std::mem::take(&mut self.owner.answers) {
-                self.sent[number].1 = false;
+                let index = self.requests[number].session;
+                self.sessions[index].waiting.remove(&number);
+                self.expect_timestamps(index);
                 let at = self.calls[number].worker.next_turn(self.now());
                 self.schedule(at, Event::Receive(number, answer.unwrap()));
             }
@@ -147,35 +176,135 @@ impl Run {
             Event::Send(number) => self.send(number),
             Event::Receive(number, grant) if grant.is_expired(self.owner.now) => {
                 self.late_grants += 1;
+                self.requests[number].misses += 1;
+                self.requests[number].late_by = self.owner.now.saturating_since(grant.released_at);
                 self.send(number);
             }
             Event::Receive(number, grant) => self.start(number, &grant),
-            Event::Report(call) => {
+            // The grants of a session that has ended are never reported.
+            Event::Report(_, index, number) if self.sessions[index].number != number => {}
+            Event::Report(call, ..) => {
                 self.owner.shard.started(self.owner.now, &[call]);
                 self.owner.perform_effects();
             }
+            Event::Timestamp(index) => {
+                self.sessions[index].has_timer = false;
+                self.hear(index);
+            }
+            Event::Timeout(index) => self.close_if_silent(index),
             Event::FailOver => {
                 self.owner.fail_over();
-                for number in 0..self.calls.len() {
-                    if self.sent[number].1 {
-                        self.send(number);
-                    }
+                let mut waiting: Vec<_> =
+                    self.sessions.iter().flat_map(|session| session.waiting.clone()).collect();
+                waiting.sort_unstable();
+                for number in waiting {
+                    self.acquire(number);
                 }
             }
         }
     }
 
+    fn stated_bound(&self) -> Duration {
+        stated_delivery_bound(&self.limits, self.scoping.as_ref())
+    }
+
+    fn expect_timestamps(&mut self, index: usize) {
+        let bound = self.stated_bound();
+        let session = &mut self.sessions[index];
+        session.watch.expect_within(self.owner.now, (!session.waiting.is_empty()).then_some(bound));
+    }
+
+    /// The node gets a timestamp of a worker, which first opens a new session if it must.
+    fn hear(&mut self, index: usize) {
+        let now = self.now();
+        let session = &mut self.sessions[index];
+        let silence = now - session.heard_at;
+        session.heard_at = now;
+        if std::mem::take(&mut session.is_closed) {
+            session.watch = WorkerWatch::new(WorkerId(NonZeroU64::MIN));
+            session.watch.record_silence(self.owner.now, silence);
+            for number in std::mem::take(&mut session.unsent) {
+                self.acquire(number);
+            }
+        } else if session.watch.record_contact(self.owner.now) {
+            self.owner.shard.requeue_suspended(self.owner.now);
+            self.owner.perform_effects();
+        }
+        self.start_timer(index);
+    }
+
+    fn start_timer(&mut self, index: usize) {
+        let now = self.now();
+        let due_at = now + (self.stated_bound() / 4).min(Duration::from_millis(250));
+        let session = &mut self.sessions[index];
+        if session.waiting.is_empty() || std::mem::replace(&mut session.has_timer, true) {
+            return;
+        }
+        let worker = &session.worker;
+        let at = if worker.stamps_in_background { due_at } else { worker.next_turn(due_at) };
+        self.schedule(at, Event::Timestamp(index));
+        if at > now + SESSION_TIMEOUT {
+            self.schedule(now + SESSION_TIMEOUT, Event::Timeout(index));
+        }
+    }
+
+    fn close_if_silent(&mut self, index: usize) {
+        let now = self.now();
+        let session = &mut self.sessions[index];
+        if now < session.heard_at + SESSION_TIMEOUT || session.is_closed {
+            return;
+        }
+        self.closed_sessions += 1;
+        session.is_closed = true;
+        session.number += 1;
+        session.unsent = std::mem::take(&mut session.waiting).into_iter().collect();
+        let leaving = session.unsent.clone();
+        for number in &leaving {
+            self.requests[*number].caller.as_ref().unwrap().is_gone.set(true);
+        }
+        // Last to first, so that no cancel makes another request the first.
+        for number in leaving.into_iter().rev() {
+            let id = request(number, &self.limits, None).request;
+            self.owner.shard.cancel(self.owner.now, &self.owner.key, id);
+        }
+        self.owner.perform_effects();
+    }
+
     fn send(&mut self, number: usize) {
-        let message = self.sent[number].0;
-        self.sent[number] = (message + 1, true);
-        self.owner.acquire(Acquire {
-            attempt: Attempt::new(1).map(|attempt| attempt.with_message_number(message)),
-            waited: self.now() - self.calls[number].made_at,
-            ..request(number, &self.limits, self.scoping.clone()).with(|it| {
-                it.retryable = true;
-                it.cost = it.cost.with_tokens(1);
-            })
+        let index = self.requests[number].session;
+        // A worker sends all its requests in the order in which it has made them.
+        if self.sessions[index].is_closed {
+            let unsent = &mut self.sessions[index].unsent;
+            unsent.insert(unsent.partition_point(|other| *other < number), number);
+            let at = self.now() + Duration::from_micros(1);
+            return self.schedule(at, Event::Timestamp(index));
+        }
+        self.hear(index);
+        self.acquire(number);
+        self.start_timer(index);
+    }
+
+    fn acquire(&mut self, number: usize) {
+        let waited = self.now() - self.calls[number].made_at;
+        let state = &mut self.requests[number];
+        let index = state.session;
+        let session = &mut self.sessions[index];
+        let mut acquire = request(number, &self.limits, self.scoping.clone()).with(|terms| {
+            terms.retryable = true;
+            terms.cost = terms.cost.with_tokens(1);
+            terms.niceness = Niceness::new(self.calls[number].niceness);
         });
+        acquire.reply.worker = Some(match state.misses {
+            0 | 1 => Arc::clone(session.watch.worker()),
+            _ => Arc::new(session::Worker::late_by(WorkerId(NonZeroU64::MIN), state.late_by)),
+        });
+        let attempt = Attempt::new(1).map(|attempt| attempt.with_message_number(state.times_sent));
+        state.times_sent += 1;
+        state.sent_in = session.number;
+        state.caller = Some(acquire.reply.clone());
+        session.waiting.insert(number);
+        self.expect_timestamps(index);
+        self.owner.acquire(Acquire { attempt, waited, ..acquire });
     }
 
     fn start(&mut self, number: usize, grant: &Grant) {
@@ -205,6 +334,7 @@ impl Run {
             age: self.owner.now.saturating_since(grant.proposed_at),
             duration: (!grant.report_within.is_zero()).then_some(duration),
         };
-        self.schedule(at, Event::Report(report));
+        let Request { session, sent_in, .. } = self.requests[number];
+        self.schedule(at, Event::Report(report, session, sent_in));
     }
 }

@@ -193,5 +193,6 @@ pub(super) fn to_acquire(waiting: &WaitingAcquire, with_age: bool, now: Timestam
         fairness_key,
         fairness_weight,
         label: Label::text_of(waiting.request.terms.label.as_ref()).to_owned(),
+        lateness: waiting.lateness.map(|lateness| to_duration(lateness.min(MAX_WAIT))),
     }
 }

@@ -23,6 +23,7 @@ mod node;
 #[cfg(feature = "cli")]
 mod one_shot;
 mod owner_sessions;
+mod pending;
 mod refusal;
 mod scope_probe;
 mod session;
@@ -32,12 +33,12 @@ mod unconfirmed;
 mod waiting;
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use tokio::runtime::Handle;
-use tokio::sync::{Semaphore, mpsc, oneshot, watch};
+use tokio::sync::{Semaphore, mpsc, watch};
 
 pub(super) use self::calls::NodeCalls;
 pub(super) use self::failure::{NodeFailure, Refusals};
@@ -47,15 +48,15 @@ use self::node::NodeState;
 #[cfg(feature = "cli")]
 pub use self::one_shot::{OneShot, OneShotError};
 use self::owner_sessions::OwnerSessions;
+use self::pending::PendingAcquire;
 #[cfg(feature = "cli")]
 pub use self::scope_probe::{probe_scopes, without_scopes};
 use self::session::SessionClient;
 pub(super) use self::slot::RemoteSlot;
 use self::waiting::{ParkedUntil, WaitingAcquire};
-use super::backend::Slot;
 use super::log::ClientLog;
-use super::nesting::Inner;
 use super::{AcquireError, Bound, Permit};
+use crate::claims::Claims;
 use crate::clock::{self, Clock};
 use crate::engine::acquire_request::AcquireRequest;
 use crate::engine::attempts::DEFERRAL_TIMEOUT;
@@ -106,6 +107,8 @@ pub(super) struct Remote {
     calls: NodeCalls,
     /// Faster ways to owners, if several nodes are known.
     owners: Option<Arc<OwnerSessions>>,
+    /// The waiting futures. All sessions of a client share them.
+    claims: Arc<Claims>,
     last_number: AtomicU64,
     max_waiting: usize,
     /// One permit for each further call that may wait. The first session counts for all.
@@ -120,10 +123,10 @@ impl Remote {
     pub(super) fn start(nodes: Vec<NodeAddress>, runtime: Handle, max_waiting: usize) -> Arc<Self> {
         let others = (nodes.len() > 1).then(|| nodes.clone());
         let log = ClientLog::default();
-        let mut first = Self::new(nodes, Clock::start(), runtime, log.sibling());
-        first.owners = others.map(|nodes| {
-            OwnerSessions::new(nodes, first.calls.clone(), first.clock, first.runtime.clone(), log)
-        });
+        let clock = Clock::start();
+        let claims = Claims::new(clock, runtime.clone(), None);
+        let mut first = Self::new(nodes, clock, runtime, claims, log.sibling());
+        first.owners = others.map(|nodes| OwnerSessions::new(nodes, &first, log));
         first.max_waiting = max_waiting.min(Semaphore::MAX_PERMITS);
         first.capacity.add_permits(first.max_waiting);
         Arc::new(first)
@@ -131,15 +134,33 @@ impl Remote {
 
     /// Starts one session with the first of these nodes that answers. All sessions of a client need
     /// the same clock, because the deadlines of its requests are times of that clock.
-    fn new(nodes: Vec<NodeAddress>, clock: Clock, runtime: Handle, log: ClientLog) -> Self {
+    fn new(
+        nodes: Vec<NodeAddress>,
+        clock: Clock,
+        runtime: Handle,
+        claims: Arc<Claims>,
+        log: ClientLog,
+    ) -> Self {
         let (commands, incoming) = mpsc::unbounded_channel();
         let (state, calls) = watch::channel(NodeState::default());
         let calls = NodeCalls::new(calls);
         // The task ends with the last handle.
-        runtime.spawn(SessionClient::new(clock, incoming, calls.clone(), state, log).run(nodes));
+        let session =
+            SessionClient::new(clock, incoming, calls.clone(), state, Arc::clone(&claims), log);
+        runtime.spawn(session.run(nodes));
         let last_number = AtomicU64::new(0);
         let (max_waiting, capacity) = (0, Semaphore::new(0));
-        Self { commands, calls, owners: None, last_number, max_waiting, capacity, clock, runtime }
+        Self {
+            commands,
+            calls,
+            owners: None,
+            claims,
+            last_number,
+            max_waiting,
+            capacity,
+            clock,
+            runtime,
+        }
     }
 
     pub(super) const fn clock(&self) -> Clock {
@@ -197,33 +218,6 @@ impl Remote {
         }
     }
 
-    /// Sends a request to the session. `times_sent` counts how often a node has received it.
-    fn enqueue(
-        &self,
-        number: u64,
-        request: AcquireRequest,
-        queued_at: Timestamp,
-        times_sent: u32,
-        parked: Option<&ParkedUntil>,
-    ) -> oneshot::Receiver<Result<ReceivedGrant, AcquireError>> {
-        let (reply, answer) = oneshot::channel();
-        let refusals = Refusals::default();
-        let (is_nested, parked_until) = (Inner::of(&request).is_some(), parked.cloned());
-        let waiting = WaitingAcquire {
-            number,
-            request,
-            queued_at,
-            times_sent,
-            is_nested,
-            parked_until,
-            refusals,
-            reply,
-        };
-        // If the session has ended, the reply channel is dropped with the command.
-        drop(self.commands.send(Command::Acquire(Box::new(waiting))));
-        answer
-    }
-
     /// Returns when no answer is expected any more. A node refuses requests itself when their
     /// patience ends, and needs some time for that.
     async fn patience_ended(&self, patience: Patience, parked: Option<&ParkedUntil>) {
@@ -273,78 +267,6 @@ impl Remote {
             Patience::Endless | Patience::MaxWait(_) | Patience::Defer(_) | Patience::Never => {
                 self.calls.no_answer(waited)
             }
-        }
-    }
-}
-
-/// An acquire that was sent to the session. Dropping it removes the request from the queue.
-struct PendingAcquire<'a> {
-    remote: &'a Arc<Remote>,
-    number: u64,
-    request: &'a AcquireRequest,
-    answer: oneshot::Receiver<Result<ReceivedGrant, AcquireError>>,
-    parked: Option<&'a ParkedUntil>,
-    is_answered: bool,
-}
-
-impl<'a> PendingAcquire<'a> {
-    fn send(
-        remote: &'a Arc<Remote>,
-        request: &'a AcquireRequest,
-        queued_at: Timestamp,
-        parked: Option<&'a ParkedUntil>,
-    ) -> Self {
-        let number = remote.last_number.fetch_add(1, Ordering::Relaxed);
-        let answer = remote.enqueue(number, request.clone(), queued_at, 0, parked);
-        Self { remote, number, request, answer, parked, is_answered: false }
-    }
-
-    async fn permit(
-        &mut self,
-        owners: Option<&Arc<OwnerSessions>>,
-    ) -> Result<Permit, AcquireError> {
-        loop {
-            let answer = (&mut self.answer).await;
-            self.is_answered = true;
-            let granted = answer.unwrap_or(Err(AcquireError::Disconnected))?;
-            if let Some((owners, owner)) = owners.zip(granted.owner) {
-                owners.learn(&self.request.key, owner);
-            }
-            let clock = self.remote.clock;
-            if !granted.grant.is_expired(clock.now()) {
-                let (grant, slot) = (granted.grant, RemoteSlot::new(self.remote, granted));
-                return Ok(Permit::new(grant, Slot::Remote(slot), clock));
-            }
-            // The node takes the slot back when it gets the same request again.
-            let (id, attempt) = (granted.grant.request, granted.attempt);
-            let request = AcquireRequest { id, attempt, ..self.request.clone() };
-            self.answer =
-                self.remote.enqueue(self.number, request, granted.queued_at, 1, self.parked);
-            self.is_answered = false;
-            // After a failover, the request reaches an owner that does not know this grant.
-            if let Some(lease) = granted.grant.lease {
-                let (calls, token) = (self.remote.calls.clone(), granted.token);
-                let end = async move {
-                    drop(super::hold::end(lease, || calls.end_hold(token.clone())).await);
-                };
-                drop(self.remote.commands.send(Command::Run(Box::pin(end))));
-            }
-        }
-    }
-}
-
-impl Drop for PendingAcquire<'_> {
-    fn drop(&mut self) {
-        if self.is_answered {
-            return;
-        }
-        self.answer.close();
-        match self.answer.try_recv() {
-            // The grant arrived when the caller went away.
-            Ok(Ok(granted)) => RemoteSlot::new(self.remote, granted).give_back(),
-            Ok(Err(_)) => {}
-            // If the session has ended, there is no queue to leave.
-            Err(_) => drop(self.remote.commands.send(Command::Cancel(self.number))),
         }
     }
 }

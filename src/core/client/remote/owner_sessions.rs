@@ -19,6 +19,7 @@ use tokio::runtime::Handle;
 
 use super::admission::OPEN_FOR_ALL;
 use super::{NodeAddress, NodeCalls, Remote};
+use crate::claims::Claims;
 use crate::client::log::ClientLog;
 use crate::clock::{self, Clock};
 use crate::engine::grant::NodeId;
@@ -47,6 +48,7 @@ pub(super) struct OwnerSessions {
     home: NodeCalls,
     clock: Clock,
     runtime: Handle,
+    claims: Arc<Claims>,
     log: ClientLog,
     state: Mutex<State>,
 }
@@ -62,14 +64,16 @@ struct State {
 }
 
 impl OwnerSessions {
-    pub(super) fn new(
-        nodes: Vec<NodeAddress>,
-        home: NodeCalls,
-        clock: Clock,
-        runtime: Handle,
-        log: ClientLog,
-    ) -> Arc<Self> {
-        Arc::new(Self { nodes, home, clock, runtime, log, state: Mutex::default() })
+    pub(super) fn new(nodes: Vec<NodeAddress>, home: &Remote, log: ClientLog) -> Arc<Self> {
+        Arc::new(Self {
+            nodes,
+            home: home.calls.clone(),
+            clock: home.clock,
+            runtime: home.runtime.clone(),
+            claims: Arc::clone(&home.claims),
+            log,
+            state: Mutex::default(),
+        })
     }
 
     /// The session with the owner of a connection, if there is one besides the first session.
@@ -116,7 +120,13 @@ impl OwnerSessions {
                 // It moves to the next node if its own fails.
                 let mut nodes = self.nodes.clone();
                 nodes.rotate_left(first);
-                Arc::new(Remote::new(nodes, self.clock, self.runtime.clone(), self.log.sibling()))
+                Arc::new(Remote::new(
+                    nodes,
+                    self.clock,
+                    self.runtime.clone(),
+                    Arc::clone(&self.claims),
+                    self.log.sibling(),
+                ))
             })
         };
         others.take(MAX_SESSIONS).map(session_with).collect()

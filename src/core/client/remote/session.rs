@@ -4,6 +4,7 @@ mod commands;
 mod sending;
 
 use std::pin::pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::{mpsc, watch};
@@ -20,6 +21,7 @@ use super::stall::StallWatch;
 use super::unconfirmed::UnconfirmedEnds;
 use super::waiting::{WaitingAcquire, WaitingAcquires};
 use super::{Command, NodeCalls};
+use crate::claims::Claims;
 use crate::client::log::ClientLog;
 use crate::clock::{self, Clock};
 use crate::engine::grant::RequestId;
@@ -66,6 +68,7 @@ pub(super) struct SessionClient {
     /// Whether the state has refusals. It saves a lock for each response.
     has_refusals: bool,
     stall: StallWatch,
+    claims: Arc<Claims>,
     log: ClientLog,
 }
 
@@ -75,6 +78,7 @@ impl SessionClient {
         commands: mpsc::UnboundedReceiver<Command>,
         calls: NodeCalls,
         state: watch::Sender<NodeState>,
+        claims: Arc<Claims>,
         log: ClientLog,
     ) -> Self {
         Self {
@@ -93,6 +97,7 @@ impl SessionClient {
             failures: 0,
             has_refusals: false,
             stall: StallWatch::default(),
+            claims,
             log,
         }
     }
@@ -312,9 +317,12 @@ impl SessionClient {
         }
     }
 
+    /// Sends a message. It has a timestamp unless no caller listens, which the node must notice.
     fn send(&self, message: Option<Message>) {
-        if let Some(outgoing) = &self.outgoing {
-            let stamp_nanos = Some(self.clock.now().as_nanos());
+        // The node can state the age of a grant only if it has had a timestamp.
+        let is_stamped = !self.claims.is_silent() || matches!(message, Some(Message::Acquire(_)));
+        if let Some(outgoing) = self.outgoing.as_ref().filter(|_| is_stamped || message.is_some()) {
+            let stamp_nanos = is_stamped.then(|| self.clock.now().as_nanos());
             // If the node is lost, its response stream ends too.
             drop(outgoing.send(v1::SessionRequest { stamp_nanos, message }));
         }

@@ -31,6 +31,8 @@ pub(super) struct WaitingAcquire {
     pub(super) queued_at: Timestamp,
     /// How often it was sent to a node.
     pub(super) times_sent: u32,
+    /// Set if the caller has missed several grants: how late it was for the last one.
+    pub(super) lateness: Option<Duration>,
     /// Whether it was made inside a call that has a hold.
     pub(super) is_nested: bool,
     /// Only present if the caller expects an answer before its turn has come.

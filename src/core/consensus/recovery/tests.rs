@@ -45,7 +45,12 @@ fn batch(owner: Incarnation, number: u64, epoch: Epoch, name: u64) -> Command {
         most: Cost::ONE,
         class: Default::default(),
     };
-    let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: Some(demand) };
+    let action = Action::Slots {
+        returns: Vec::new(),
+        starts: Vec::new(),
+        reports: Vec::new(),
+        demand: Some(demand),
+    };
     let number = BatchNumber(NonZeroU64::new(number).unwrap());
     Command::Propose(Batch {
         owner,

@@ -59,6 +59,7 @@ fn log() -> Vec<Entry> {
             _ => Action::Slots {
                 returns: vec![SlotReturn::new(earlier, Cost::ONE)],
                 starts: Vec::new(),
+                reports: Vec::new(),
                 demand: Some(demand),
             },
         };

@@ -22,7 +22,7 @@ impl OwnerSession<'_> {
             }
         };
         let local = self.local.clone();
-        let (reply, _) = self.reply(number);
+        let (reply, _) = self.reply(number, None);
         self.requests.control(number);
         // The adjustment is committed even if its caller is gone.
         tokio::spawn(async move { reply.send(local.adjust(&all, ticket).await) });
@@ -32,7 +32,7 @@ impl OwnerSession<'_> {
         let Some(shard) = self.local.shard_of(key) else {
             return self.refuse(number, &RoutedRefusal::Moved(self.local.epoch()));
         };
-        let (reply, _) = self.reply(number);
+        let (reply, _) = self.reply(number, None);
         self.requests.control(number);
         drop(shard.cast(Message::Explain(key.clone(), request, reply)));
     }

@@ -18,6 +18,7 @@ fn acquire() -> RoutedAcquire {
     let limit = RateLimit::new(10, Duration::from_secs(1)).unwrap();
     RoutedAcquire {
         ticket: None,
+        worker: None,
         key: ConnectionKey::new("test", "session").unwrap(),
         epoch: Epoch::default(),
         id: RequestId::new(1),

@@ -45,7 +45,8 @@ pub struct RateLimit {
     #[prost(enumeration = "Dimension", tag = "3")]
     pub dimension: i32,
     /// Maximum age of a grant when its request starts, 0 s to 60 s; 0 s means no bound. Default: 5 %
-    /// of the window, at least 100 ms and at most 5 s. Late grants widen the default.
+    /// of the window, at least 100 ms and at most 5 s. A worker that is usually late gets a wider
+    /// default.
     #[prost(message, optional, tag = "4")]
     pub delivery_bound: ::core::option::Option<::prost_types::Duration>,
     /// Time reserved for the way from the worker to the platform, 0 s to 60 s. Default: 0.5 % of the
@@ -195,6 +196,11 @@ pub struct Acquire {
     /// releases ignore it.
     #[prost(enumeration = "JobCall", tag = "19")]
     pub job_call: i32,
+    /// How long the caller took to look at its previous grant, if it has missed at least two grants in
+    /// a row. The request then gets a delivery bound that allows for this time. For sessions; former
+    /// releases ignore it.
+    #[prost(message, optional, tag = "20")]
+    pub lateness: ::core::option::Option<::prost_types::Duration>,
 }
 /// The part of a limit that is reserved for the way of one grant to the platform.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -553,7 +559,8 @@ pub struct WaitingCount {
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct SessionRequest {
     /// Time of sending by the client's monotonic clock, in nanoseconds since any fixed origin. From
-    /// it the server computes `Granted.stamp_nanos`.
+    /// it the server computes `Granted.stamp_nanos`. A timestamp also shows that the client can start
+    /// a call: its waiting requests are passed over while none arrives.
     #[prost(uint64, optional, tag = "1")]
     pub stamp_nanos: ::core::option::Option<u64>,
     /// The command.
@@ -7659,6 +7666,29 @@ pub struct RouteRequest {
     /// The messages, in order.
     #[prost(message, repeated, tag = "3")]
     pub messages: ::prost::alloc::vec::Vec<RouterMessage>,
+    /// Set if the list has changed since the previous batch.
+    #[prost(message, optional, tag = "4")]
+    pub late_workers: ::core::option::Option<LateWorkers>,
+}
+/// All workers of a router that are silent or usually late. Any other worker is present and prompt.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct LateWorkers {
+    /// The workers, in any order.
+    #[prost(message, repeated, tag = "1")]
+    pub workers: ::prost::alloc::vec::Vec<LateWorker>,
+}
+/// A worker that is silent or usually late.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LateWorker {
+    /// Its number, as in `RoutedAcquire.worker`.
+    #[prost(uint64, tag = "1")]
+    pub id: u64,
+    /// Time since its last timestamp, in nanoseconds. 0 if it is not silent.
+    #[prost(uint64, tag = "2")]
+    pub silent_for_nanos: u64,
+    /// How late it usually is, in nanoseconds.
+    #[prost(uint64, tag = "3")]
+    pub lateness_nanos: u64,
 }
 /// A message from a router about one operation: an acquire, an adjustment or a question.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -7829,6 +7859,9 @@ pub struct RoutedAcquire {
     /// What the request is to its job.
     #[prost(enumeration = "JobCall", tag = "21")]
     pub job_call: i32,
+    /// Number of the worker that starts the call, chosen by the router. 0 if the router watches none.
+    #[prost(uint64, tag = "22")]
+    pub worker: u64,
     /// The longest wait. Not set if the request waits until it is granted.
     #[prost(oneof = "routed_acquire::Patience", tags = "9, 10, 11")]
     pub patience: ::core::option::Option<routed_acquire::Patience>,

@@ -352,7 +352,12 @@ impl World {
             most: Cost::of(7),
             class: Default::default(),
         };
-        let slots = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: Some(demand) };
+        let slots = Action::Slots {
+            returns: Vec::new(),
+            starts: Vec::new(),
+            reports: Vec::new(),
+            demand: Some(demand),
+        };
         let verdict = self.propose(slots);
         if let Verdict::Charged { cost, .. } = verdict {
             for _ in 0..cost.units {

@@ -53,7 +53,12 @@ fn demand(units: u64, limits: &Limits) -> Action {
         most: cost,
         class: Default::default(),
     };
-    Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: Some(demand) }
+    Action::Slots {
+        returns: Vec::new(),
+        starts: Vec::new(),
+        reports: Vec::new(),
+        demand: Some(demand),
+    }
 }
 
 fn give_back(stamp: LedgerTime, units: u64) -> Action {
@@ -61,6 +66,7 @@ fn give_back(stamp: LedgerTime, units: u64) -> Action {
     Action::Slots {
         returns: vec![SlotReturn::new(charge, Cost::of(units))],
         starts: Vec::new(),
+        reports: Vec::new(),
         demand: None,
     }
 }
@@ -171,7 +177,12 @@ fn a_demand_is_charged_as_far_as_there_is_room() {
         most: Cost::of(9),
         class: Default::default(),
     };
-    let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: Some(demand) };
+    let action = Action::Slots {
+        returns: Vec::new(),
+        starts: Vec::new(),
+        reports: Vec::new(),
+        demand: Some(demand),
+    };
     assert_eq!(log.propose(1, run(NODE, 1), "a", action), charged(at(1), 5));
 }
 

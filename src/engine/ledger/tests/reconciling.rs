@@ -23,7 +23,12 @@ fn estimates(tokens: u64, limits: &Limits) -> Action {
         most: cost,
         class: Default::default(),
     };
-    Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: Some(demand) }
+    Action::Slots {
+        returns: Vec::new(),
+        starts: Vec::new(),
+        reports: Vec::new(),
+        demand: Some(demand),
+    }
 }
 
 /// Reconciles permit `number` of the charge at `charged_at` ms.
@@ -151,7 +156,12 @@ fn reconciling_an_unknown_permit_changes_nothing() {
         30,
         owner,
         "a",
-        Action::Slots { returns: vec![returned], starts: Vec::new(), demand: None },
+        Action::Slots {
+            returns: vec![returned],
+            starts: Vec::new(),
+            reports: Vec::new(),
+            demand: None,
+        },
     );
     assert_eq!(
         adjusted(log.propose(40, owner, "a", reconcile(2, 10, 41, 0))),
@@ -180,7 +190,12 @@ fn permits_of_one_charge_are_reconciled_separately() {
         10,
         owner,
         "a",
-        Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: Some(demand) },
+        Action::Slots {
+            returns: Vec::new(),
+            starts: Vec::new(),
+            reports: Vec::new(),
+            demand: Some(demand),
+        },
     );
     for number in 1..=3 {
         let first = adjusted(log.propose(20, owner, "a", reconcile(number, 10, 20, 10)));
@@ -212,7 +227,12 @@ fn an_exact_reconcile_leaves_the_rest_of_the_charge_refundable() {
         10,
         owner,
         "a",
-        Action::Slots { returns: Vec::new(), starts: Vec::new(), demand: Some(demand) },
+        Action::Slots {
+            returns: Vec::new(),
+            starts: Vec::new(),
+            reports: Vec::new(),
+            demand: Some(demand),
+        },
     );
     let charge = Charge { stamp: at(10), delivery };
     let permit = |number| PermitId {

@@ -17,7 +17,8 @@ fn only_an_urgent_demand_is_charged_from_the_reserve() {
         let (limits, class) = (reserving(2, 10).into(), Niceness::new(class));
         let (delivery, least, most) = (Duration::ZERO, Cost::ONE, Cost::of(50));
         let demand = Some(Demand { limits, delivery, least, most, class });
-        let action = Action::Slots { returns: Vec::new(), starts: Vec::new(), demand };
+        let action =
+            Action::Slots { returns: Vec::new(), starts: Vec::new(), reports: Vec::new(), demand };
         log.propose(millis, run(NODE, 1), "acme", action)
     };
     assert_eq!(ask(10, 1), Verdict::Charged { stamp: at(10), cost: Cost::of(8) });

@@ -53,6 +53,7 @@ fn a_return_without_a_matching_charge_gives_nothing_back() {
     let made_up = Action::Slots {
         returns: vec![SlotReturn::new(charge, Cost::of(3))],
         starts: Vec::new(),
+        reports: Vec::new(),
         demand: None,
     };
     log.propose(30, owner, "a", made_up);
@@ -60,6 +61,7 @@ fn a_return_without_a_matching_charge_gives_nothing_back() {
     let nothing = Action::Slots {
         returns: vec![SlotReturn::new(charge, Cost::of(3))],
         starts: Vec::new(),
+        reports: Vec::new(),
         demand: None,
     };
     log.propose(40, owner, "a", nothing);
@@ -77,7 +79,12 @@ fn returns_apply_before_the_demand_of_the_same_proposal() {
         unreachable!()
     };
     assert_eq!(
-        log.propose(20, owner, "a", Action::Slots { returns, starts: Vec::new(), demand }),
+        log.propose(
+            20,
+            owner,
+            "a",
+            Action::Slots { returns, starts: Vec::new(), reports: Vec::new(), demand }
+        ),
         charged(at(20), 2)
     );
     assert_eq!(log.used("a"), 3);
@@ -91,6 +98,7 @@ fn a_successor_cannot_return_slots_of_its_predecessor() {
         Action::Slots {
             returns: Vec::new(),
             starts: Vec::new(),
+            reports: Vec::new(),
             demand: Some(Demand {
                 limits: per(9, 1000),
                 delivery,
@@ -107,6 +115,7 @@ fn a_successor_cannot_return_slots_of_its_predecessor() {
     let too_much = Action::Slots {
         returns: vec![SlotReturn::new(charge, Cost::of(7))],
         starts: Vec::new(),
+        reports: Vec::new(),
         demand: None,
     };
     log.propose(111, run(NODE, 2), "a", too_much);

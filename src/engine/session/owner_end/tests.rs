@@ -22,6 +22,7 @@ const fn epoch(index: u64) -> Epoch {
 fn acquire(epoch: Epoch) -> RoutedAcquire {
     RoutedAcquire {
         ticket: None,
+        worker: None,
         key: ConnectionKey::new("test", "session").unwrap(),
         epoch,
         id: RequestId::new(1),

@@ -12,7 +12,8 @@ use super::constraint::PlannedCost;
 use super::gates::GateId;
 use super::must_exist;
 use crate::incremental_drop::{free_map_step, free_set_step};
-use crate::ledger::{ChargeStart, SlotReturn};
+use crate::ledger::SlotReturn;
+use crate::limiter::CallsReport;
 use crate::pages::PagedSlab;
 use crate::scope::{MAX_SCOPES, ScopeName};
 use crate::time::LedgerTime;
@@ -33,10 +34,14 @@ pub(super) struct Account {
     pub mirror: Mirror,
     /// The stamp of the newest applied log entry when the limiter was copied from the ledger.
     pub copied_at: LedgerTime,
-    /// The unused slots that the next proposal reports to the ledger, along with `starts`. The
+    /// The unused slots that the next proposal reports to the ledger, along with `reports`. The
     /// mirror includes both already.
     pub returns: Vec<SlotReturn>,
-    pub starts: Vec<ChargeStart>,
+    pub reports: Vec<CallsReport>,
+    /// The number of charges with calls that are not reported yet. The scope stays in memory for
+    /// their reports, but not beyond `awaited_until`.
+    pub awaited_charges: u32,
+    pub awaited_until: LedgerTime,
     /// The gates of this scope. A gate exists only while a contender has joined the gate.
     pub gates: Vec<GateId>,
     pub planned: PlannedCost,
@@ -60,14 +65,14 @@ pub(super) struct Accounts {
     /// When to try to evict each scope. A scope that is still referenced gets no further check
     /// until the last reference ends, so that a long wait causes no periodic work.
     eviction_checks: BTreeSet<(LedgerTime, AccountId)>,
-    /// The scopes with returns, starts or budgets to report. Removal is lazy, so a listed scope may
+    /// The scopes with returns, calls or budgets to report. Removal is lazy, so a listed scope may
     /// have reported already, or may have been evicted.
     reporting: VecDeque<AccountId>,
 }
 
 impl Account {
     pub(super) fn has_reports(&self) -> bool {
-        !self.returns.is_empty() || !self.starts.is_empty() || self.mirror.has_news()
+        !self.returns.is_empty() || !self.reports.is_empty() || self.mirror.has_news()
     }
 }
 
@@ -134,7 +139,9 @@ impl Accounts {
             mirror,
             copied_at,
             returns: Vec::new(),
-            starts: Vec::new(),
+            reports: Vec::new(),
+            awaited_charges: 0,
+            awaited_until: LedgerTime::ZERO,
             gates: Vec::new(),
             planned: PlannedCost::default(),
             proposed_at: None,
@@ -171,7 +178,9 @@ impl Accounts {
         };
         let Some(account) = must_exist(self.all.get_mut(id)) else { return true };
         let changed_at = account.used_at.max(account.mirror.freed_at().unwrap_or_default());
-        let until = if account.has_reports() { now } else { changed_at } + UNUSED_FOR;
+        let is_awaiting = account.awaited_charges > 0 && now < account.awaited_until;
+        let until =
+            if account.has_reports() || is_awaiting { now } else { changed_at } + UNUSED_FOR;
         let until = until.max(account.mirror.needed_until());
         if account.ref_count > 0 {
             account.has_eviction_check = false;
@@ -183,7 +192,7 @@ impl Accounts {
         true
     }
 
-    /// Returns a scope to which the caller adds a return or a start, and schedules the report.
+    /// Returns a scope to which the caller adds a return or a report, and schedules their proposal.
     pub(super) fn for_report(&mut self, id: AccountId) -> Option<&mut Account> {
         let account = must_exist(self.all.get_mut(id))?;
         if !account.has_reports() {

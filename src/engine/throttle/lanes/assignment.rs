@@ -12,23 +12,20 @@ use std::time::Duration;
 use super::super::Now;
 use super::super::following::Granted;
 use super::super::in_flight::ChargedSlots;
-use super::super::line::is_absent;
 use super::super::load::Load;
+use super::super::workers::{Workers, can_start_within, is_passed_over, is_very_slow};
 use super::constraint::{ChargeTerms, PlannedCost};
 use super::proposal::ProposedScope;
 use super::requests::{EntryId, State};
-use super::{AwaitedCharge, Lanes, MAX_MOVES_PER_PLAN, StepContext};
+use super::{Lanes, MAX_MOVES_PER_PLAN, StepContext};
 use crate::cost::Cost;
-use crate::grant::{Charge, Sequence};
+use crate::grant::{CallReport, Charge, Sequence};
 use crate::hold::{HoldTerms, Places};
 use crate::ledger::{ScopedVerdict, SlotReturn, Verdict};
 use crate::limiter::GuardTimes;
 use crate::queue::Waiter;
 use crate::scope::{ScopeName, Scoping};
 use crate::time::LedgerTime;
-
-/// The most charges whose scopes are remembered until their calls have started.
-const MAX_AWAITED: usize = 1024;
 
 /// The longest refusal of a scope for which the whole connection waits.
 ///
@@ -47,7 +44,6 @@ pub(in crate::throttle) struct ScopeTerms {
     pub is_busy: bool,
     /// Until when the charge counts in any scope.
     pub counts_until: LedgerTime,
-    scopes: Vec<ScopeName>,
     /// The lease time of each scope that has charged concurrency slots.
     leases: BTreeMap<ScopeName, Duration>,
     /// The scopes with a limit that follows its platform.
@@ -84,11 +80,11 @@ impl Lanes {
     /// [`Lanes::close_proposal`] after the slots are assigned.
     pub(in crate::throttle) fn verdict(&mut self, verdict: &Verdict, delivery: Duration) {
         let Verdict::Scoped(verdict) = verdict else {
-            for ProposedScope { id, returns, starts, .. } in &mut self.proposed {
-                let has_reports = !returns.is_empty() || !starts.is_empty();
+            for ProposedScope { id, returns, reports, .. } in &mut self.proposed {
+                let has_reports = !returns.is_empty() || !reports.is_empty();
                 if has_reports && let Some(account) = self.accounts.for_report(*id) {
                     account.returns.append(returns);
-                    account.starts.append(starts);
+                    account.reports.splice(..0, reports.drain(..));
                 }
             }
             return;
@@ -136,18 +132,13 @@ impl Lanes {
                 scope_terms.guard = scope_terms.guard.max(mirror.limiter().guard());
                 scope_terms.times =
                     Some(scope_terms.times.map_or(times, |others| others.and(times)));
-                scope_terms.scopes.push(name.clone());
+                account.awaited_charges += u32::from(!charge.delivery.is_zero());
+                let lost_at = charge.counted_from() + CallReport::UNFINISHED;
+                let lost_at = lost_at.min(mirror.limiter().counts_unreported_until(charge));
+                account.awaited_until = account.awaited_until.max(lost_at);
             }
         }
         scope_terms
-    }
-
-    /// Remembers the scopes of a charge until all of its calls have started.
-    pub(in crate::throttle) fn await_starts(&mut self, charge: Charge, scope_terms: ScopeTerms) {
-        if !scope_terms.scopes.is_empty() {
-            self.awaited.drain(..self.awaited.len().saturating_sub(MAX_AWAITED - 1));
-            self.awaited.push_back(AwaitedCharge { charge, scopes: scope_terms.scopes.into() });
-        }
     }
 
     /// Removes and returns the waiters that get the slots, and deducts each waiter's cost from the
@@ -158,7 +149,7 @@ impl Lanes {
         step: &mut StepContext<'_, T>,
         slots: &ChargedSlots,
         mut numbers: Sequence,
-        is_present: &impl Fn(&T, Duration) -> bool,
+        workers: &impl Workers<T>,
     ) -> Vec<Waiter<T>> {
         let mut left = capacity_of(slots.cost, slots.places);
         let mut free: Vec<_> =
@@ -176,9 +167,11 @@ impl Lanes {
             }
         }
         let (mut moves_left, mut granted, mut call_index) = (MAX_MOVES_PER_PLAN, Vec::new(), 0);
+        let own_bounds = step.mirror.delivery_bounds(step.slowest);
+        let mut slow_cost = Cost::ZERO;
         while left.cost != Cost::ZERO && left.count > 0 {
             let next = if must_replan {
-                self.plan_next_call(&mut moves_left, step, is_present)
+                self.plan_next_call(&mut moves_left, step, workers)
             } else {
                 self.plan.calls.get(call_index).copied()
             };
@@ -189,9 +182,17 @@ impl Lanes {
                 break;
             };
             let Some(waiter) = step.queue.waiter(index) else { break };
-            if is_absent(waiter, slots.charge.delivery, is_present) {
+            let of_scopes = self.delivery_bounds(waiter.terms.scoping.as_ref(), step.slowest);
+            let bounds = own_bounds.and(of_scopes).of_slots(slots.charge.delivery);
+            let limiter = step.mirror.limiter();
+            let is_share_full = step.slow_share.is_full(step.now.ledger, limiter, slow_cost);
+            if is_passed_over(waiter, bounds, limiter, is_share_full, workers) {
                 step.queue.suspend(index);
                 continue;
+            }
+            let lateness = workers.lateness(&waiter.reply);
+            if !can_start_within(slots.charge.delivery, lateness, bounds) {
+                break;
             }
             let cost = waiter.terms.cost;
             if !self.take_from_scopes(id, &mut free) {
@@ -201,6 +202,9 @@ impl Lanes {
                 break;
             }
             left = left - Load::of(cost);
+            if is_very_slow(lateness, limiter) {
+                slow_cost = slow_cost + cost;
+            }
             granted.push((id, index));
         }
         let mut ids: Vec<_> = granted.iter().map(|(id, _)| *id).collect();

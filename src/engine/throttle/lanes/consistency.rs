@@ -184,7 +184,9 @@ mod tests {
             };
             throttle.acquire(now, acquire, config, &mut sequence, &mut effects);
         }
-        throttle.poll(now, Duration::ZERO, &mut sequence, &mut effects, |(), _| true).unwrap();
+        throttle
+            .poll(now, Duration::ZERO, &mut sequence, &mut effects, &crate::throttle::PromptWorkers)
+            .unwrap();
         let lanes = throttle.line.lanes_mut().unwrap();
         let head = lanes.requests.lanes().find_map(|lane| lane.head).unwrap();
         corrupt(lanes, head);

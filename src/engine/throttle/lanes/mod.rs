@@ -91,7 +91,6 @@ mod tenants;
 mod tests;
 mod turns;
 
-use std::collections::VecDeque;
 use std::time::Duration;
 
 pub(super) use self::accounts::{AccountId, CONNECTION};
@@ -108,12 +107,15 @@ use self::proposal::ProposedScope;
 use self::ready::ReadyQueue;
 use self::requests::Requests;
 use super::mirror::Mirror;
+use super::reports::add_report;
+use super::slow_share::SlowShare;
 use super::{Effect, Now, UNUSED_FOR};
-use crate::grant::{Charge, GrantNumber, RequestId};
+use crate::cost::Cost;
+use crate::grant::{GrantNumber, RequestId};
 use crate::hold::HoldId;
 use crate::key::ConnectionKey;
-use crate::ledger::{ChargeStart, Policies, SlotReturn};
-use crate::limiter::Limiter;
+use crate::ledger::{Policies, SlotReturn};
+use crate::limiter::{CallsReport, DeliveryBounds, Limiter};
 use crate::queue::Queue;
 use crate::rate::Niceness;
 use crate::scope::{ScopeName, Scoping};
@@ -144,8 +146,6 @@ pub(super) struct Lanes {
     /// The requests that are refused or deferred unless the next proposal includes them. The list
     /// may still name requests that have left the queue.
     non_waiting: Vec<RequestId>,
-    /// The charges whose calls have not all started, sorted by stamp.
-    awaited: VecDeque<AwaitedCharge>,
     /// The policy change that has not reached all scopes yet.
     sweep: Option<PolicySweep>,
     /// When the connection may have capacity for the first ready head.
@@ -156,13 +156,6 @@ pub(super) struct Lanes {
     has_pending_moves: bool,
     /// When a request last had scopes or a tenant.
     used_at: LedgerTime,
-}
-
-/// A committed charge whose calls have not all started yet.
-#[derive(Debug)]
-struct AwaitedCharge {
-    charge: Charge,
-    scopes: Box<[ScopeName]>,
 }
 
 /// A change of policies that is applied to one batch of scopes in each step.
@@ -181,6 +174,7 @@ pub(super) struct StepContext<'a, T> {
     pub slowest: Duration,
     pub queue: &'a mut Queue<T>,
     pub mirror: &'a mut Mirror,
+    pub slow_share: &'a SlowShare,
     pub effects: &'a mut Vec<Effect<T>>,
 }
 
@@ -270,26 +264,30 @@ impl Lanes {
         self.accounts.reporting().flat_map(|it| it.returns.iter().map(|slot| (&it.name, slot)))
     }
 
-    /// The starts in scopes that the ledger does not know yet.
-    pub(super) fn unreported_starts(&self) -> impl Iterator<Item = (&ScopeName, &ChargeStart)> {
-        self.accounts.reporting().flat_map(|it| it.starts.iter().map(|start| (&it.name, start)))
-    }
-
-    /// Records when the calls of one charge started, in every scope of the charge. The charge then
-    /// counts from the last start.
-    pub(super) fn started(&mut self, starts: &[ChargeStart]) {
-        let Some(start) = starts.first() else { return };
-        let index = self.awaited.binary_search_by_key(&start.charge.stamp, |it| it.charge.stamp);
-        let Some(awaited) = index.ok().and_then(|at| self.awaited.remove(at)) else { return };
-        for name in awaited.scopes {
-            if let Some(id) = self.accounts.find(&name)
-                && let Some(account) = self.accounts.for_report(id)
-            {
-                account.mirror.record_starts(starts);
-                account.starts.extend(starts);
+    /// Records the report of a call in each scope of the call.
+    pub(super) fn reported(&mut self, now: Now, reports: Vec<(ScopeName, CallsReport)>) {
+        for (name, report) in reports {
+            let Some(id) = self.accounts.find(&name) else { continue };
+            let is_awaited =
+                self.accounts.get(id).is_some_and(|account| account.awaited_charges > 0);
+            if is_awaited && let Some(account) = self.accounts.for_report(id) {
+                account.mirror.record_report(now.ledger, &report);
+                add_report(&mut account.reports, report);
+                account.awaited_charges -= u32::from(report.unreported == Cost::ZERO);
                 self.mark_dirty(id);
             }
         }
+    }
+
+    /// The delivery bounds that the given scopes allow together.
+    pub(super) fn delivery_bounds(
+        &self,
+        scoping: Option<&Scoping>,
+        slowest: Duration,
+    ) -> DeliveryBounds {
+        let scopes = Scoping::scopes_of(scoping).iter().filter_map(|scope| self.find(scope.name()));
+        let bounds = scopes.map(|(_, mirror)| mirror.delivery_bounds(slowest));
+        bounds.fold(DeliveryBounds::default(), DeliveryBounds::and)
     }
 
     /// The limiter of a scope in memory, and the number of waiters that the scope blocks at each

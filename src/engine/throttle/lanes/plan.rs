@@ -9,9 +9,10 @@ use std::time::Duration;
 
 use super::super::Patience;
 use super::super::demand::MAX_WAITERS_PER_PROPOSAL;
-use super::super::line::is_absent;
 use super::super::load::Load;
 use super::super::mirror::Mirror;
+use super::super::slow_share::may_be_spread;
+use super::super::workers::{Workers, bound_for, is_passed_over};
 use super::accounts::AccountId;
 use super::constraint::{ChargeTerms, Constraint, PlannedCost};
 use super::gates::GateId;
@@ -20,11 +21,12 @@ use super::ready::ReadyKey;
 use super::requests::{EntryId, JoinedGate, State};
 use super::turns::Rank;
 use super::{Lanes, MAX_MOVES_PER_PLAN, StepContext};
+use crate::cost::Cost;
 use crate::fault::Fault;
 use crate::grant::RequestId;
 use crate::ledger::Demand;
-use crate::limiter::{Availability, RETRY_IF_IMPOSSIBLE};
-use crate::queue::{Queue, QueuePosition};
+use crate::limiter::{Availability, DeliveryBounds, RETRY_IF_IMPOSSIBLE};
+use crate::queue::{Queue, QueuePosition, SlabIndex};
 use crate::rate::Niceness;
 use crate::scope::MAX_SCOPES;
 use crate::time::LedgerTime;
@@ -48,8 +50,10 @@ pub(super) struct Plan {
     max_niceness: Option<Niceness>,
     /// The latest queue position among the calls.
     max_position: Option<QueuePosition>,
-    /// The shortest delivery bound among the accounts of the calls. Zero means no bound.
-    delivery: Duration,
+    /// The delivery bounds that all accounts of the calls allow.
+    bounds: DeliveryBounds,
+    /// The widest bound that the late worker of a call needs.
+    needed_bound: Duration,
     /// Whether planning stopped although the next head may fit.
     is_truncated: bool,
 }
@@ -87,7 +91,7 @@ impl Lanes {
     pub(in crate::throttle) fn plan<T>(
         &mut self,
         step: &mut StepContext<'_, T>,
-        is_present: &impl Fn(&T, Duration) -> bool,
+        workers: &impl Workers<T>,
     ) -> Option<Demand> {
         let mut moves_left = MAX_MOVES_PER_PLAN;
         self.plan.is_truncated = step.now.ledger < self.refused_until;
@@ -96,12 +100,13 @@ impl Lanes {
             self.capacity_at = Some(self.refused_until);
             return None;
         }
-        while self.plan_next_call(&mut moves_left, step, is_present).is_some() {}
+        while self.plan_next_call(&mut moves_left, step, workers).is_some() {}
         let (first, lane) = self.requests.get(*self.plan.calls.first()?)?;
         let (least, most) =
             (first.cost_at(lane.connection_index()), self.planned.loads.total().cost);
         let ChargeTerms { limits, class } = self.planned.demand.clone()?;
-        Some(Demand { limits, delivery: self.plan.delivery, least, most, class })
+        let delivery = self.plan.bounds.closest_to(self.plan.needed_bound);
+        Some(Demand { limits, delivery, least, most, class })
     }
 
     /// Adds the best-ranked head that fits to the plan. Returns `None` when planning must stop.
@@ -109,12 +114,12 @@ impl Lanes {
         &mut self,
         moves_left: &mut usize,
         step: &mut StepContext<'_, T>,
-        is_present: &impl Fn(&T, Duration) -> bool,
+        workers: &impl Workers<T>,
     ) -> Option<EntryId> {
         self.capacity_at = None;
         while self.settle_within(moves_left, step) {
             let first = self.ready.first()?;
-            match self.check_first_head(first, step, is_present) {
+            match self.check_first_head(first, step, workers) {
                 Ok(terms) => {
                     self.add_to_plan(first.id, terms);
                     return Some(first.id);
@@ -137,7 +142,7 @@ impl Lanes {
         &mut self,
         first @ Rank { niceness, id, .. }: Rank,
         step: &mut StepContext<'_, T>,
-        is_present: &impl Fn(&T, Duration) -> bool,
+        workers: &impl Workers<T>,
     ) -> Result<TermsPerAccount, NotPlanned> {
         if self.refuse_oversized(id, step) {
             return Err(NotPlanned::Moved);
@@ -173,7 +178,7 @@ impl Lanes {
                 NotPlanned::NoCapacity(at)
             });
         }
-        let (mut delivery, factor) = (self.plan.delivery, step.mirror.widening_factor(now));
+        let mut bounds = DeliveryBounds::default();
         for (account_index, lane_account) in lane.accounts.iter().enumerate() {
             let account = self.accounts.get_mut(lane_account.account);
             let own = (&mut *step.mirror, &self.planned);
@@ -196,17 +201,49 @@ impl Lanes {
                     return Err(NotPlanned::NeedsNextProposal);
                 }
             }
-            let bounds =
-                [delivery, mirror.widened_delivery_bound(step.slowest, factor)].into_iter();
-            delivery = bounds.filter(|bound| !bound.is_zero()).min().unwrap_or_default();
+            bounds = bounds.and(mirror.delivery_bounds(step.slowest));
         }
         let index = entry.state.index().ok_or(NotPlanned::NeedsNextProposal)?;
-        if step.queue.waiter(index).is_some_and(|it| is_absent(it, delivery, is_present)) {
+        self.add_bounds(index, bounds, step, workers)?;
+        Ok(terms)
+    }
+
+    /// Fits the plan's delivery bound to the waiter at `index`, whose accounts allow `bounds`.
+    /// Suspends the waiter instead if it must be passed over.
+    fn add_bounds<T>(
+        &mut self,
+        index: SlabIndex,
+        bounds: DeliveryBounds,
+        step: &mut StepContext<'_, T>,
+        workers: &impl Workers<T>,
+    ) -> Result<(), NotPlanned> {
+        let waiter = step.queue.waiter(index).ok_or(NotPlanned::NeedsNextProposal)?;
+        let limiter = step.mirror.limiter();
+        let is_share_full = step.slow_share.is_full(step.now.ledger, limiter, Cost::ZERO);
+        if is_passed_over(waiter, bounds, limiter, is_share_full, workers) {
             step.queue.suspend(index);
             return Err(NotPlanned::Moved);
         }
-        self.plan.delivery = delivery;
-        Ok(terms)
+        let lateness = workers.lateness(&waiter.reply);
+        if may_be_spread(waiter, lateness) {
+            let (now, planned) = (step.now.ledger, self.planned.loads.total().cost);
+            let room = step.mirror.available_for(now, waiter.terms.niceness);
+            let portion_at =
+                step.slow_share.portion_at(now, step.mirror.limiter(), planned, lateness);
+            if portion_at.is_some() && !step.queue.load().fits_in(room) {
+                return Err(NotPlanned::NoCapacity(portion_at));
+            }
+        }
+        let own = if lateness.is_zero() { Duration::ZERO } else { bound_for(lateness, bounds) };
+        let needed = self.plan.needed_bound.max(own);
+        let together = self.plan.bounds.and(bounds);
+        // A bound that the scope of one call states must not starve the late worker of another.
+        if needed > together.widest {
+            return Err(NotPlanned::NeedsNextProposal);
+        }
+        self.plan.bounds = together;
+        self.plan.needed_bound = needed;
+        Ok(())
     }
 
     /// Merges the limits that a head states with the limits of the planned calls, and prepares the

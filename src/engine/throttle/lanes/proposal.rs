@@ -9,7 +9,8 @@ use super::constraint::ChargeTerms;
 use super::plan::MAX_SCOPES_PER_PROPOSAL;
 use crate::cost::Cost;
 use crate::hold::Places;
-use crate::ledger::{Action, ChargeStart, ScopeSlots, ScopedCall, ScopedSlots, SlotReturn};
+use crate::ledger::{Action, ScopeSlots, ScopedCall, ScopedSlots, SlotReturn};
+use crate::limiter::CallsReport;
 
 /// A scope of the proposal in flight.
 #[derive(Debug)]
@@ -17,9 +18,9 @@ pub(super) struct ProposedScope {
     pub id: AccountId,
     /// The terms under which the scope's slots are demanded. `None` if the scope only reports.
     pub demand: Option<ChargeTerms>,
-    /// Kept with `starts` for the next proposal, in case the ledger applies nothing.
+    /// Kept with `reports` for the next proposal, in case the ledger applies nothing.
     pub returns: Vec<SlotReturn>,
-    pub starts: Vec<ChargeStart>,
+    pub reports: Vec<CallsReport>,
     /// The slots that the ledger has charged and that are not granted yet.
     pub slots: Cost,
     pub places: Option<Places>,
@@ -57,7 +58,7 @@ impl Lanes {
         {
             return own;
         }
-        let Action::Slots { returns, starts, demand } = own else { return own };
+        let Action::Slots { returns, starts, demand, reports } = own else { return own };
         let calls = self.plan.calls.iter().filter_map(|id| self.requests.get(*id));
         let calls = calls.map(|(entry, lane)| {
             let scopes = lane.accounts.iter().enumerate().filter_map(|(account_index, it)| {
@@ -69,7 +70,15 @@ impl Lanes {
             ScopedCall { cost: entry.cost_at(lane.connection_index()), scopes: scopes.collect() }
         });
         let calls = calls.collect();
-        Action::Scoped(Box::new(ScopedSlots { returns, starts, demand, scopes, calls, budgets }))
+        Action::Scoped(Box::new(ScopedSlots {
+            returns,
+            starts,
+            demand,
+            scopes,
+            calls,
+            budgets,
+            reports,
+        }))
     }
 
     /// Builds the part of a proposal for one scope, and pins the scope in memory until the verdict.
@@ -78,18 +87,25 @@ impl Lanes {
         let account = self.accounts.get_mut(id)?;
         account.proposed_at = has_calls.then_some(self.proposed.len());
         let demand = account.planned.demand.clone();
-        let (returns, starts) =
-            (std::mem::take(&mut account.returns), std::mem::take(&mut account.starts));
+        let returns = std::mem::take(&mut account.returns);
+        let reports = std::mem::take(&mut account.reports);
         self.proposed.push(ProposedScope {
             id,
             demand: demand.clone(),
             returns: returns.clone(),
-            starts: starts.clone(),
+            reports: reports.clone(),
             slots: Cost::ZERO,
             places: None,
         });
         let budgets = account.mirror.take_budgets();
         let demand = demand.map(|ChargeTerms { limits, class }| (limits, class));
-        Some(ScopeSlots { name: account.name.clone(), returns, starts, demand, budgets })
+        Some(ScopeSlots {
+            name: account.name.clone(),
+            returns,
+            starts: Vec::new(),
+            demand,
+            budgets,
+            reports,
+        })
     }
 }

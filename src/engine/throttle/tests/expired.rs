@@ -44,30 +44,16 @@ fn a_grant_without_a_delivery_bound_never_expires() {
 }
 
 #[test]
-fn a_late_verdict_grants_nothing_and_widens_the_next_delivery_bound() {
+fn a_late_verdict_grants_nothing_and_the_next_demand_allows_for_slow_nodes() {
     let mut owner = Owner::new();
     owner.expect(&[
         (0, acquire(with_margins(wait(1))), &[demands(1)]),
         (1, acquire(with_margins(wait(2))), &[]),
-        (101, charged(1), &[Returns(1), demands(2)]),
     ]);
+    owner.slowest = ms(101);
+    owner.expect(&[(101, charged(1), &[Returns(1), demands(2)])]);
     assert_eq!(owner.demand.as_ref().unwrap().delivery, ms(404));
     owner.expect(&[(101 + 404, charged(2), &[Release(1), Release(2)])]);
-}
-
-#[test]
-fn an_outage_widens_the_delivery_bound_of_one_charge_at_most_eightfold() {
-    let mut owner = Owner::new();
-    owner.expect(&[
-        (0, acquire(with_margins(wait(1))), &[demands(1)]),
-        (900, charged(1), &[Returns(1), demands(1)]),
-    ]);
-    assert_eq!(owner.demand.as_ref().unwrap().delivery, ms(800));
-    owner.expect(&[
-        (901, charged(1), &[Release(1)]),
-        (902, acquire(with_margins(wait(2))), &[demands(1)]),
-    ]);
-    assert_eq!(owner.demand.as_ref().unwrap().delivery, ms(100));
 }
 
 #[test]

@@ -19,7 +19,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::*;
 use crate::cost::Cost;
-use crate::ledger::{ChargeStart, Demand};
+use crate::ledger::Demand;
+use crate::limiter::CallsReport;
 use crate::rate::Niceness;
 use crate::rate::RateLimit;
 use crate::terms::{JobCall, Terms};
@@ -137,11 +138,11 @@ fn bare(count: u32, seconds: u64) -> RateLimit {
     limit.with_delivery_bound(Duration::ZERO).unwrap().with_guard(Duration::ZERO).unwrap()
 }
 
-/// Sets a limit of 2 in 10 s with a delivery bound of 100 ms and its guard of 55 ms.
+/// Sets a limit of 2 in 10 s with a delivery bound of 100 ms and a guard of 55 ms.
 fn with_margins(acquire: Acquire<u32>) -> Acquire<u32> {
     let limit =
         RateLimit::new(2, Duration::from_secs(10)).unwrap().with_delivery_bound(ms(100)).unwrap();
-    assert_eq!((limit.delivery_bound(), limit.guard()), (ms(100), ms(55)));
+    let limit = limit.with_guard(ms(55)).unwrap();
     Acquire { terms: Terms { limits: Limits::new([limit]).unwrap(), ..acquire.terms }, ..acquire }
 }
 
@@ -175,11 +176,11 @@ struct Owner {
     acquires: BTreeMap<u128, Acquire<u32>>,
     grants: BTreeMap<u128, Grant>,
     demand: Option<Demand>,
-    /// The starts that the last proposal reported.
-    reported: Vec<ChargeStart>,
+    /// The reports of the last proposal.
+    reported: Vec<CallsReport>,
     /// What blocked the last refused request.
     blocked_by: Option<Blocker>,
-    absent: BTreeSet<u32>,
+    workers: TestWorkers,
 }
 
 impl Owner {
@@ -197,7 +198,7 @@ impl Owner {
             demand: None,
             reported: Vec::new(),
             blocked_by: None,
-            absent: BTreeSet::new(),
+            workers: TestWorkers::default(),
         }
     }
 
@@ -256,24 +257,19 @@ impl Owner {
             In::Unused(request) => {
                 self.throttle.give_back(now, RequestId::new(request), &self.grants[&request], None)
             }
-            In::Silent(replies) => self.absent.extend(replies),
+            In::Silent(replies) => self.workers.absent.extend(replies),
             In::SilentOnly(replies) => {
-                self.absent = replies.iter().copied().collect();
-                self.throttle.recall(now, self.slowest, &mut self.sequence, present(&self.absent));
+                self.workers.absent = replies.iter().copied().collect();
+                self.throttle.recall(now, self.slowest, &mut self.sequence, &self.workers);
             }
             In::Wake => {}
         }
-        let action = self.throttle.poll(
-            now,
-            self.slowest,
-            &mut self.sequence,
-            &mut effects,
-            present(&self.absent),
-        );
+        let action =
+            self.throttle.poll(now, self.slowest, &mut self.sequence, &mut effects, &self.workers);
         let mut out: Vec<Out> = effects.into_iter().map(|effect| self.note(effect)).collect();
         self.demand = None;
-        if let Some(Action::Slots { returns, starts, demand }) = action {
-            self.reported = starts;
+        if let Some(Action::Slots { returns, reports, demand, .. }) = action {
+            self.reported = reports;
             out.extend(returns.iter().map(|given_back| Returns(given_back.cost.units)));
             out.extend(demand.iter().map(|ask| Demands(ask.least.units, ask.most.units)));
             self.demand = demand;
@@ -284,7 +280,14 @@ impl Owner {
     }
 
     fn verdict(&mut self, now: Now, verdict: &Verdict, effects: &mut Vec<Effect<u32>>) {
-        self.throttle.verdict(now, verdict, &mut self.sequence, effects, present(&self.absent));
+        self.throttle.verdict(
+            now,
+            self.slowest,
+            verdict,
+            &mut self.sequence,
+            effects,
+            &self.workers,
+        );
     }
 
     fn note(&mut self, effect: Effect<u32>) -> Out {
@@ -328,9 +331,22 @@ impl Owner {
     }
 }
 
-fn present(absent: &BTreeSet<u32>) -> impl Fn(&u32, Duration) -> bool + '_ {
-    // Absent callers have been silent for half of the delivery bound of `with_margins`.
-    |reply, silence| !absent.contains(reply) || silence > ms(50)
+#[derive(Default)]
+struct TestWorkers {
+    /// The replies whose callers are silent for too long for a delivery bound of 100 ms.
+    absent: BTreeSet<u32>,
+    /// The lateness of the workers behind some replies.
+    late: BTreeMap<u32, Duration>,
+}
+
+impl Workers<u32> for TestWorkers {
+    fn is_present(&self, reply: &u32, bound: Duration) -> bool {
+        !self.absent.contains(reply) || bound > ms(100)
+    }
+
+    fn lateness(&self, reply: &u32) -> Duration {
+        self.late.get(reply).copied().unwrap_or_default()
+    }
 }
 
 fn acquire(acquire: Acquire<u32>) -> In {

@@ -126,7 +126,11 @@ fn nothing_is_charged_ahead_by_the_size_of_a_deleted_policy() {
 #[test]
 fn spares_are_returned_if_the_first_waiter_needs_their_room() {
     let stricter = with_limits(light(11), &[(25, 1)]);
-    busy_owner().expect(&[(5_500, acquire(stricter), &[Returns(10), demands(1)])]);
+    let mut owner = busy_owner();
+    for request in 0..=10 {
+        owner.step(5_499, In::Started(request, 5));
+    }
+    owner.expect(&[(5_500, acquire(stricter), &[Returns(10), demands(1)])]);
     for patience in [Patience::Endless, Patience::Never, Patience::MaxWait(local(5_600))] {
         let large = Acquire { patience, ..light(11).with(|it| it.cost = Cost::of(494)) };
         busy_owner().expect(&[(5_500, acquire(large), &[Returns(10), Demands(494, 494)])]);

@@ -4,17 +4,17 @@ use super::*;
 use crate::grant::StartReport;
 use crate::terms::Terms;
 
-/// Like [`with_margins`], with a delivery bound of 5 s. A slot counts for 15.055 s unless its call
-/// is known to have started.
+/// Like [`with_margins`], with a delivery bound of 5 s. A slot counts for 20 s unless its call is
+/// reported, and otherwise for 10.055 s from the start.
 fn with_long_delivery(acquire: Acquire<u32>) -> Acquire<u32> {
     let limit =
         RateLimit::new(2, Duration::from_secs(10)).unwrap().with_delivery_bound(ms(5_000)).unwrap();
     Acquire { terms: Terms { limits: Limits::new([limit]).unwrap(), ..acquire.terms }, ..acquire }
 }
 
-/// An age as the ledger receives it.
-fn reported(millis: u64) -> Duration {
-    ms(millis) + Duration::from_micros(1)
+/// The age in milliseconds and the unreported slots of each report of the last proposal.
+fn reported(owner: &Owner) -> Vec<(u128, u64)> {
+    owner.reported.iter().map(|report| (report.age.as_millis(), report.unreported.units)).collect()
 }
 
 /// Requests 1 and 2 have slots of one charge, and request 3 waits.
@@ -32,54 +32,65 @@ fn both_granted() -> Owner {
 }
 
 #[test]
-fn a_connection_stays_in_memory_while_the_ledger_lacks_its_starts() {
+fn a_connection_stays_in_memory_until_the_ledger_has_its_reports() {
     let mut owner = both_granted();
     owner.expect(&[
         (5, In::Started(1, 1), &[]),
         (6, In::Started(2, 2), &[]),
         (7, In::Cancel(3), &[]),
-        (10_062, In::Wake, &[]),
     ]);
-    // The mirror is empty, but a copy from the ledger would be full.
-    assert_eq!(owner.throttle.next_wake(now(10_062)), Some(local(15_059)));
-    assert!(!owner.throttle.is_idle(now(15_058)) && owner.throttle.is_idle(now(15_059)));
+    assert_eq!(owner.throttle.next_wake(now(7)), Some(local(255)));
+    owner.expect(&[(255, In::Wake, &[])]);
+    assert_eq!(reported(&owner), [(1, 1), (9, 0)]);
+    assert!(!owner.throttle.is_idle(now(20_000)));
+    owner.expect(&[(256, In::Done, &[])]);
+    assert!(owner.throttle.is_idle(now(10_069)));
 }
 
 #[test]
-fn a_charge_counts_from_the_last_start_of_its_calls() {
+fn a_slot_counts_from_the_start_of_its_own_call() {
     let mut owner = both_granted();
-    let charge = owner.grants[&1].charge;
+    owner.expect(&[(20, In::Started(2, 16), &[]), (270, In::Wake, &[])]);
+    assert_eq!(reported(&owner), [(16, 1)]);
     owner.expect(&[
-        (20, In::Started(2, 16), &[]),
-        // One of the two calls may still start late.
-        (10_076, In::Wake, &[]),
-        (10_077, In::Started(1, 7), &[demands(1)]),
+        (271, In::Done, &[]),
+        (272, acquire(with_long_delivery(wait(4))), &[]),
+        (10_075, In::Wake, &[]),
+        (10_076, In::Wake, &[demands(1)]),
+        (10_080, charged(1), &[Release(3)]),
+        // The other call may still start late, and be delayed.
+        (20_003, In::Wake, &[]),
+        (20_004, In::Wake, &[demands(1)]),
     ]);
-    assert_eq!(
-        owner.reported,
-        [ChargeStart { charge, age: reported(16), returned: None, delayed: None }]
-    );
-    owner.expect(&[(10_078, charged(1), &[Release(3)])]);
 }
 
 #[test]
-fn a_charge_without_reports_counts_from_the_latest_allowed_start() {
+fn a_charge_without_reports_counts_for_its_delivery_bound_and_its_longest_guard() {
     let mut owner = both_granted();
-    owner.expect(&[(15_058, In::Wake, &[]), (15_059, In::Wake, &[demands(1)])]);
+    owner.expect(&[(20_003, In::Wake, &[]), (20_004, In::Wake, &[demands(1)])]);
     assert_eq!(owner.reported, []);
 }
 
 #[test]
-fn a_charge_does_not_wait_for_the_start_of_a_returned_slot() {
+fn a_returned_slot_is_free_immediately_and_the_other_call_still_counts() {
     let mut owner = both_granted();
     owner.expect(&[
         (20, In::Unused(1), &[Returns(1), demands(1)]),
         (21, charged(1), &[Release(3)]),
         (22, acquire(with_long_delivery(wait(4))), &[]),
         (23, In::Started(2, 5), &[]),
+        (273, In::Wake, &[]),
+        (274, In::Done, &[]),
         (10_064, In::Wake, &[]),
         (10_065, In::Wake, &[demands(1)]),
     ]);
+}
+
+#[test]
+fn a_slot_that_is_returned_after_its_window_is_free_too() {
+    let mut owner = both_granted();
+    owner.expect(&[(11_000, In::Unused(1), &[Returns(1), demands(1)])]);
+    assert_eq!(reported(&owner), [(0, 1)], "the ledger refunds nothing that late");
 }
 
 #[test]
@@ -88,26 +99,21 @@ fn a_duplicate_report_does_not_count_for_another_call() {
     owner.expect(&[
         (5, In::Started(1, 1), &[]),
         (6, In::Started(1, 2), &[]),
-        (10_100, In::Wake, &[]),
+        (7, acquire(with_long_delivery(wait(4))), &[]),
+        (10_100, In::Wake, &[demands(1)]),
     ]);
 }
 
 #[test]
-fn starts_are_reported_again_if_the_ring_has_changed() {
+fn reports_are_proposed_again_if_the_ring_has_changed() {
     let mut owner = both_granted();
-    let start = ChargeStart {
-        charge: owner.grants[&1].charge,
-        age: reported(2),
-        returned: None,
-        delayed: None,
-    };
     owner.expect(&[
         (5, In::Started(1, 1), &[]),
         (6, In::Started(2, 2), &[]),
-        (10_062, In::Wake, &[demands(1)]),
-        (10_063, In::Moved, &[demands(1)]),
+        (10_069, In::Wake, &[demands(1)]),
+        (10_070, In::Moved, &[demands(1)]),
     ]);
-    assert_eq!(owner.reported, [start]);
+    assert_eq!(reported(&owner), [(1, 1), (9, 0)]);
 }
 
 #[test]

@@ -65,7 +65,7 @@ fn a_caller_that_is_silent_while_there_is_no_slot_loses_nothing() {
 fn nothing_is_demanded_while_all_callers_are_silent() {
     let mut owner = half_silent();
     owner.expect(&[(6, In::Silent(&[1, 2, 3, 4]), &[]), (ROOM_AT, In::Wake, &[])]);
-    assert_eq!((owner.throttle.queue().len(), owner.throttle.next_wake(now(ROOM_AT))), (4, None));
+    assert_eq!((owner.throttle.queue().len(), owner.throttle.next_wake(now(70_000))), (4, None));
     assert!(!owner.throttle.is_idle(now(ROOM_AT)));
     owner.expect(&[
         (ROOM_AT + 7, In::SilentOnly(&[1, 2, 3]), &[demands(1)]),

@@ -123,7 +123,7 @@ fn a_later_ticket_has_a_later_time_although_a_new_leader_has_set_ledger_time_bac
     let (set_back, mut effects) = (Now { local: local(5_001), ledger: ledger(2_000) }, Vec::new());
     let Owner { throttle, config, sequence, .. } = &mut owner;
     throttle.acquire(set_back, deferrable(2, 5_001), *config, sequence, &mut effects);
-    throttle.poll(set_back, Duration::ZERO, sequence, &mut effects, |_, _| true);
+    throttle.poll(set_back, Duration::ZERO, sequence, &mut effects, &PromptWorkers);
     let [Effect::Refuse { refusal: Refusal::Deferred { ticket, .. }, .. }] = &effects[..] else {
         panic!("{effects:?}")
     };

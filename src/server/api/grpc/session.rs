@@ -22,10 +22,12 @@ mod granted;
 mod messages;
 mod open_requests;
 mod shared_limits;
+mod worker;
 
 use std::mem;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use futures_util::future::{AbortHandle, Abortable, Aborted, BoxFuture};
 use futures_util::stream::FuturesUnordered;
@@ -36,6 +38,7 @@ use tonic::{Status, Streaming};
 use self::messages::{end_permit, failed, field_of, granted, parse_report, response_to, throttled};
 use self::open_requests::{OpenRequest, OpenRequests};
 use self::shared_limits::Shared;
+pub(super) use self::worker::{SessionWorker, SilentEnds};
 use super::decode_errors::correct_status;
 use super::status::acquire_problem;
 use crate::api::access::AuthorizedCaller;
@@ -46,9 +49,10 @@ use crate::clock::Clock;
 use crate::engine::rate::Limits;
 use crate::engine::remote_clock::RemoteClock;
 use crate::engine::scope::Scoping;
+use crate::engine::terms::stated_delivery_bound;
 use crate::serving::{HeldPermit, Problem, Slots};
 use crate::telemetry::{self, GaugeGuard};
-use crate::wire::fields::BadField;
+use crate::wire::fields::{BadField, parse_optional_duration};
 use crate::wire::throttle::{ClientRequestId, ParsedAcquire};
 use crate::wire::v1::session_request::Message;
 use crate::wire::v1::session_response::Message as Reply;
@@ -68,6 +72,7 @@ enum Completion {
 pub(super) struct Session {
     caller: AuthorizedCaller,
     slots: Slots,
+    worker: SessionWorker,
     incoming: Streaming<v1::SessionRequest>,
     /// Completes when the client must use another node. It is checked before each response, and this
     /// set of one future polls it only after a wake-up.
@@ -92,7 +97,7 @@ impl Session {
     /// Creates a session. `max_requests` is the bound of its [`OpenRequests`].
     pub(super) fn new(
         caller: AuthorizedCaller,
-        slots: Slots,
+        worker: SessionWorker,
         incoming: Streaming<v1::SessionRequest>,
         stopping: BoxFuture<'static, Problem>,
         max_requests: usize,
@@ -100,14 +105,15 @@ impl Session {
         let (requests, operations) = (OpenRequests::new(max_requests), FuturesUnordered::new());
         Self {
             caller,
-            slots,
+            slots: worker.slots().clone(),
+            clock: worker.slots().clock(),
+            worker,
             incoming,
             stopping: [stopping].into_iter().collect(),
             requests,
             operations,
             limits: Shared::new(),
             scopings: Shared::new(),
-            clock: Clock::start(),
             client_clock: None,
             is_half_closed: false,
             has_failed: false,
@@ -160,7 +166,7 @@ impl Session {
     /// Handles one message, and returns the immediate response if there is one.
     fn handle_message(&mut self, message: v1::SessionRequest) -> Option<v1::SessionResponse> {
         if let Some(stamp) = message.stamp_nanos {
-            self.observe(stamp);
+            self.observe(stamp, message.message.is_none());
         }
         let mut message = message.message?;
         let (name, text) = match &mut message {
@@ -189,12 +195,15 @@ impl Session {
         let id = request_id.id;
         let reply = match message {
             Message::Acquire(acquire) => {
+                let lateness = parse_optional_duration("acquire.lateness", acquire.lateness);
                 let parsed = wire::parse_acquire(name, Some(acquire));
-                self.start_acquire(&request_id, AcquireMode::Wait, parsed)
+                lateness.map_err(Problem::from).and_then(|lateness| {
+                    self.start_acquire(&request_id, AcquireMode::Wait, parsed, lateness)
+                })
             }
             Message::TryAcquire(acquire) => {
                 let parsed = wire::parse_try_acquire(name, Some(acquire));
-                self.start_acquire(&request_id, AcquireMode::Try, parsed)
+                self.start_acquire(&request_id, AcquireMode::Try, parsed, None)
             }
             Message::Started(_) | Message::Observe(_) => Ok(None),
             Message::Cancel(_) => self.cancel(id),
@@ -218,8 +227,9 @@ impl Session {
             .map(|reply| response_to(&request_id, reply))
     }
 
-    fn observe(&mut self, stamp_nanos: u64) {
+    fn observe(&mut self, stamp_nanos: u64, is_alone: bool) {
         let now = self.clock.now();
+        self.worker.record_timestamp(now, is_alone);
         match &mut self.client_clock {
             Some(clock) => clock.observe(now, stamp_nanos, !self.requests.is_empty()),
             None => self.client_clock = Some(RemoteClock::new(now, stamp_nanos)),
@@ -231,6 +241,7 @@ impl Session {
         request_id: &ClientRequestId,
         mode: AcquireMode,
         parsed: Result<ParsedAcquire, BadField>,
+        mut lateness: Option<Duration>,
     ) -> Result<Option<Reply>, Problem> {
         let mut parsed = ParsedAcquire { id: Some(request_id.clone()), ..parsed? };
         parsed.limits = self.limits.share(parsed.limits);
@@ -243,15 +254,21 @@ impl Session {
                 OpenRequest::Held { attempt: held, .. } if attempt.is_some() && *held == attempt
             )
         };
-        if self.requests.get(id).is_some_and(is_resent)
-            && let Some(OpenRequest::Held { permit, .. }) = self.requests.remove(id)
+        let has_missed = self.requests.get(id).is_some_and(is_resent);
+        if has_missed
+            && let Some(OpenRequest::Held { permit, has_missed: had_missed, .. }) =
+                self.requests.remove(id)
         {
+            // A single miss may be due to a stall, and changes nothing.
+            lateness = lateness.or(had_missed.then(|| permit.time_since_grant()));
             // The grant expired on its way to the client. The owner reclaims the slot when it gets
             // the same call again. A new owner could not, and the place would stay taken.
             self.slots.end_hold_later(&permit);
             // After a long stall the owner has forgotten the grant, and with it the queue position.
             parsed.ticket.get_or_insert_with(|| Box::new(permit.ticket()));
             permit.discard();
+        } else if !parsed.waited.is_zero() {
+            self.worker.request_returned(id);
         }
         if self.requests.get(id).is_some() {
             return Err(Problem::request_id_in_use());
@@ -260,12 +277,17 @@ impl Session {
             return Err(Problem::bound_reached("max_session_requests", self.requests.max()));
         };
         let (abort, registration) = AbortHandle::new_pair();
-        let (slots, request_id) = (self.slots.clone(), request_id.clone());
+        let bound = stated_delivery_bound(&parsed.limits, parsed.scoping.as_ref());
+        self.worker.wait_began(bound);
+        let slots = self.worker.slots_for(lateness);
+        let request_id = request_id.clone();
         // Not in an async block, which would keep room for the future twice.
         let acquire = Abortable::new(run_acquire(slots, parsed, mode), registration);
         self.operations
             .push(Box::pin(acquire.map(move |result| (request_id, Completion::Acquire(result)))));
-        self.requests.insert(id, queue, OpenRequest::Waiting { mode, job_call, abort, attempt });
+        let bound = bound.into();
+        let waiting = OpenRequest::Waiting { mode, job_call, abort, attempt, bound, has_missed };
+        self.requests.insert(id, queue, waiting);
         Ok(None)
     }
 
@@ -289,14 +311,17 @@ impl Session {
             }
         };
         let open = self.requests.get_mut(request_id.id)?;
-        let OpenRequest::Waiting { mode, job_call, attempt, .. } = *open else { return None };
+        let OpenRequest::Waiting { mode, job_call, attempt, bound, has_missed, .. } = *open else {
+            return None;
+        };
+        self.worker.wait_ended(bound.get());
         let reply = match result {
             Ok(AcquireOutcome::Granted(permit)) => {
                 self.has_holds |= permit.grant().hold.is_some();
                 let now = self.clock.now();
                 let stamp = self.client_clock.map(|clock| clock.earliest_nanos(now));
                 let reply = Reply::Granted(granted(&permit, request_id, stamp, job_call));
-                *open = OpenRequest::Held { permit, attempt };
+                *open = OpenRequest::Held { permit, attempt, has_missed };
                 return Some(response_to(request_id, reply));
             }
             Ok(AcquireOutcome::Throttled(answer)) => throttled(answer),
@@ -304,6 +329,12 @@ impl Session {
         };
         self.requests.remove(request_id.id);
         Some(response_to(request_id, reply))
+    }
+}
+
+impl Drop for Session {
+    fn drop(&mut self) {
+        self.worker.end(self.requests.waiting());
     }
 }
 

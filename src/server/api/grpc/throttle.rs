@@ -13,7 +13,7 @@ use tonic::metadata::MetadataMap;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::heartbeats::{Responses, with_heartbeats};
-use super::session::Session;
+use super::session::{Session, SessionWorker, SilentEnds};
 use super::status::acquire_problem;
 use super::to_grant;
 use crate::admin::{Admin, NotReady};
@@ -40,12 +40,19 @@ pub(super) struct ThrottleApi {
     admin: Admin,
     draining: watch::Receiver<bool>,
     bounds: Bounds,
+    silent_ends: SilentEnds,
 }
 
 impl ThrottleApi {
     /// Serves until `draining` becomes true.
     pub(super) fn new(api: &ApiServices, draining: watch::Receiver<bool>, bounds: Bounds) -> Self {
-        Self { slots: api.slots.clone(), admin: api.admin.clone(), draining, bounds }
+        Self {
+            slots: api.slots.clone(),
+            admin: api.admin.clone(),
+            draining,
+            bounds,
+            silent_ends: SilentEnds::default(),
+        }
     }
 
     /// Completes when a session must end. A client without other nodes stays with an isolated one,
@@ -246,7 +253,7 @@ impl ThrottleService for ThrottleApi {
             request.metadata().get(wire::HEARTBEATS_HEADER).filter(|it| *it == "true").cloned();
         let session = Session::new(
             caller,
-            self.slots.clone(),
+            SessionWorker::new(&self.slots, self.silent_ends.clone(), heartbeats.is_some()),
             request.into_inner(),
             self.end_of_session(can_fail_over),
             self.bounds.max_session_requests,

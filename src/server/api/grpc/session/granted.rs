@@ -12,7 +12,10 @@ use crate::wire::{throttle as wire, v1};
 impl Session {
     pub(super) fn cancel(&mut self, id: RequestId) -> Result<Option<Reply>, Problem> {
         match self.requests.remove(id) {
-            Some(OpenRequest::Waiting { abort, .. }) => abort.abort(),
+            Some(OpenRequest::Waiting { abort, bound, .. }) => {
+                abort.abort();
+                self.worker.wait_ended(bound.get());
+            }
             // The grant and the cancel crossed on their way. The client has not started the
             // request.
             Some(OpenRequest::Held { permit, .. }) => permit.give_back(),

@@ -14,6 +14,7 @@ use crate::api::acquire::AcquireMode;
 use crate::engine::grant::{Attempt, RequestId};
 use crate::engine::scope::Scoping;
 use crate::engine::terms::JobCall;
+use crate::engine::time::Nanos;
 use crate::serving::HeldPermit;
 use crate::wire::throttle::ParsedAcquire;
 
@@ -24,9 +25,18 @@ const SHARES_OF_RESERVE: usize = 16;
 #[derive(Debug)]
 pub(super) enum OpenRequest {
     /// The request is in the queue.
-    Waiting { mode: AcquireMode, job_call: JobCall, abort: AbortHandle, attempt: Option<Attempt> },
+    Waiting {
+        mode: AcquireMode,
+        job_call: JobCall,
+        abort: AbortHandle,
+        attempt: Option<Attempt>,
+        /// Its stated delivery bound.
+        bound: Nanos,
+        /// Whether a grant has reached the client too late.
+        has_missed: bool,
+    },
     /// The request was granted. It stays open until the client ends it.
-    Held { permit: Box<HeldPermit>, attempt: Option<Attempt> },
+    Held { permit: Box<HeldPermit>, attempt: Option<Attempt>, has_missed: bool },
 }
 
 /// A hash of a connection, a niceness and a tenant.
@@ -52,6 +62,12 @@ impl OpenRequests {
 
     pub(super) fn is_empty(&self) -> bool {
         self.by_id.is_empty()
+    }
+
+    /// The ids of the waiting requests, in any order.
+    pub(super) fn waiting(&self) -> impl Iterator<Item = RequestId> {
+        let is_waiting = |request: &OpenRequest| matches!(request, OpenRequest::Waiting { .. });
+        self.by_id.iter().filter(move |(_, (request, _))| is_waiting(request)).map(|(id, _)| *id)
     }
 
     pub(super) fn get(&self, id: RequestId) -> Option<&OpenRequest> {

@@ -1,0 +1,67 @@
+//! What is known about the future behind one claim: who polls it, and whether it reacts to a wake.
+
+use std::task::Waker;
+use std::thread::ThreadId;
+
+use crate::engine::time::Timestamp;
+
+/// The task that polls a future. Outside of tokio's tasks, as in `block_on`, a thread stands in.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Task {
+    Tokio(tokio::task::Id),
+    Thread(ThreadId),
+}
+
+impl Task {
+    fn current() -> Self {
+        tokio::task::try_id().map_or_else(|| Self::Thread(std::thread::current().id()), Self::Tokio)
+    }
+}
+
+/// A wake that no poll has followed yet.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Summons {
+    pub at: Timestamp,
+    /// The first roll call that began with this wake or after it.
+    pub round: u64,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Caller {
+    pub waker: Option<Waker>,
+    /// `None` before the first poll.
+    pub task: Option<Task>,
+    pub summons: Option<Summons>,
+    /// Whether the task runs, but does not poll this future.
+    pub is_ignored: bool,
+    /// The roll call during which the future was last polled.
+    latest_round: u64,
+    /// The last roll call before that one during which the future was polled too.
+    pub previous_round: u64,
+}
+
+impl Caller {
+    #[inline]
+    pub(super) fn note_poll(&mut self, waker: &Waker, round: u64) {
+        match &mut self.waker {
+            Some(known) => known.clone_from(waker),
+            None => self.waker = Some(waker.clone()),
+        }
+        self.task = Some(Task::current());
+        self.summons = None;
+        self.is_ignored = false;
+        if round != self.latest_round {
+            self.previous_round = self.latest_round;
+            self.latest_round = round;
+        }
+    }
+
+    /// Returns the waker to call, unless an earlier wake still waits for its poll.
+    pub(super) fn summon(&mut self, summons: Summons) -> Option<Waker> {
+        if self.summons.is_some() {
+            return None;
+        }
+        self.summons = Some(summons);
+        self.waker.clone()
+    }
+}

@@ -1,0 +1,250 @@
+//! The answer to one waiting request, which either its caller or the watcher takes.
+
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::task::{Context, Poll, Wake, Waker};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::sync::oneshot;
+
+use super::caller::Caller;
+use super::{Claims, Key};
+use crate::engine::terms::Terms;
+use crate::engine::time::Timestamp;
+
+/// The source of a claim's answer, to which its grant can be given back.
+pub(crate) trait Grantor: Send + Sync + 'static {
+    /// A grant or a refusal.
+    type Answer: Send;
+    /// What the request needs to wait again at its position.
+    type Receipt: Send;
+
+    /// The times of the answer's grant. `None` if the answer is a refusal.
+    fn times(answer: &Self::Answer) -> Option<GrantTimes>;
+
+    /// Gives back the grant of an answer that has [`Grantor::times`].
+    fn give_back(&self, answer: Self::Answer) -> Option<Self::Receipt>;
+}
+
+/// When a grant was made, and for how long it may be used.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct GrantTimes {
+    pub proposed_at: Timestamp,
+    /// The delivery bound. Zero means no bound.
+    pub delivery: Duration,
+}
+
+/// What a caller finds when its wait has ended.
+pub(crate) enum Claimed<G: Grantor> {
+    /// `None` if the sender is gone.
+    Answer(Option<G::Answer>),
+    /// The grant was given back. `late_by` is the time for which the caller did not react. It is
+    /// `None` if the caller's task ran meanwhile, because no delivery bound would help then.
+    GivenBack { receipt: G::Receipt, late_by: Option<Duration> },
+}
+
+/// Counts the grants that one request has missed.
+#[derive(Debug, Default)]
+pub(crate) struct Misses {
+    has_missed: bool,
+}
+
+impl Misses {
+    /// Notes a miss. Returns the lateness that the request must state from now on. A single miss may
+    /// be due to a stall, and changes nothing.
+    pub(crate) fn add(&mut self, late_by: Duration) -> Option<Duration> {
+        std::mem::replace(&mut self.has_missed, true).then_some(late_by)
+    }
+}
+
+/// The receiving end of an answer.
+pub(crate) struct Claim<G: Grantor>(Receiver<G>);
+
+enum Receiver<G: Grantor> {
+    Plain(oneshot::Receiver<G::Answer>),
+    Watched(Arc<Cell<G>>),
+}
+
+/// What a claim shares with the watcher. It is also the waker of the channel.
+struct Cell<G: Grantor> {
+    claims: Arc<Claims>,
+    key: Key,
+    grantor: G,
+    /// Never locked before `channel`, because the channel may wake the cell during a poll.
+    caller: Mutex<Caller>,
+    channel: Mutex<Channel<G>>,
+}
+
+/// The large states are boxed, because few claims have them.
+enum Channel<G: Grantor> {
+    Open(oneshot::Receiver<G::Answer>),
+    /// The watcher has looked at the answer.
+    Answered(Box<G::Answer>),
+    GivenBack {
+        receipt: Box<G::Receipt>,
+        late_since: Option<Timestamp>,
+    },
+    Closed,
+}
+
+/// A claim as the watcher sees it.
+pub(super) trait Watched: Send + Sync {
+    fn caller(&self) -> &Mutex<Caller>;
+
+    /// The times of the grant, if one has arrived that is not claimed yet.
+    fn unclaimed_grant(&self) -> Option<GrantTimes>;
+
+    /// Gives back the grant unless the caller has claimed it meanwhile.
+    fn give_back(&self, late_since: Option<Timestamp>);
+}
+
+impl<G: Grantor> Claim<G> {
+    /// For a caller that is known to listen, or that does not wait.
+    pub(crate) const fn plain(receiver: oneshot::Receiver<G::Answer>) -> Self {
+        Self(Receiver::Plain(receiver))
+    }
+
+    /// For a request with these terms, which has waited since `began_at`.
+    pub(crate) fn watched(
+        claims: &Arc<Claims>,
+        terms: &Terms,
+        began_at: Timestamp,
+        grantor: G,
+        receiver: oneshot::Receiver<G::Answer>,
+    ) -> Self {
+        let cell = claims.insert(terms, began_at, |key| {
+            Arc::new(Cell {
+                claims: Arc::clone(claims),
+                key,
+                grantor,
+                caller: Mutex::default(),
+                channel: Mutex::new(Channel::Open(receiver)),
+            })
+        });
+        Self(Receiver::Watched(cell))
+    }
+
+    /// Stops the wait, so that the sender sees a closed channel. Returns what had arrived.
+    pub(crate) fn close(&mut self) -> Option<Claimed<G>> {
+        let close = |receiver: &mut oneshot::Receiver<G::Answer>| {
+            receiver.close();
+            receiver.try_recv().ok().map(|answer| Claimed::Answer(Some(answer)))
+        };
+        match &mut self.0 {
+            Receiver::Plain(receiver) => close(receiver),
+            Receiver::Watched(cell) => match cell.take_channel() {
+                Channel::Open(mut receiver) => close(&mut receiver),
+                Channel::Closed => None,
+                ended @ (Channel::Answered(_) | Channel::GivenBack { .. }) => {
+                    Some(cell.outcome(ended))
+                }
+            },
+        }
+    }
+}
+
+impl<G: Grantor> Future for Claim<G> {
+    type Output = Claimed<G>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Claimed<G>> {
+        match &mut self.0 {
+            Receiver::Plain(receiver) => {
+                Pin::new(receiver).poll(context).map(|answer| Claimed::Answer(answer.ok()))
+            }
+            Receiver::Watched(cell) => cell.poll(context.waker()),
+        }
+    }
+}
+
+impl<G: Grantor> Drop for Claim<G> {
+    fn drop(&mut self) {
+        if let Receiver::Watched(cell) = &self.0 {
+            // The channel has the cell as its waker, so the two would keep each other alive.
+            drop(cell.take_channel());
+            cell.claims.remove(cell.key);
+        }
+    }
+}
+
+impl<G: Grantor> Cell<G> {
+    fn poll(self: &Arc<Self>, waker: &Waker) -> Poll<Claimed<G>> {
+        self.caller.lock().note_poll(waker, self.claims.round.load(Ordering::Relaxed));
+        self.claims.note_poll();
+        let mut channel = self.channel.lock();
+        if let Channel::Open(receiver) = &mut *channel {
+            let own = Waker::from(Arc::clone(self));
+            let answer = Pin::new(receiver).poll(&mut Context::from_waker(&own));
+            if answer.is_ready() {
+                *channel = Channel::Closed;
+            }
+            return answer.map(|answer| Claimed::Answer(answer.ok()));
+        }
+        Poll::Ready(self.outcome(std::mem::replace(&mut *channel, Channel::Closed)))
+    }
+
+    fn take_channel(&self) -> Channel<G> {
+        std::mem::replace(&mut *self.channel.lock(), Channel::Closed)
+    }
+
+    fn outcome(&self, ended: Channel<G>) -> Claimed<G> {
+        match ended {
+            Channel::Answered(answer) => Claimed::Answer(Some(*answer)),
+            Channel::GivenBack { receipt, late_since } => {
+                let late_by =
+                    late_since.map(|since| self.claims.clock.now().saturating_since(since));
+                Claimed::GivenBack { receipt: *receipt, late_by }
+            }
+            Channel::Open(_) | Channel::Closed => Claimed::Answer(None),
+        }
+    }
+}
+
+impl<G: Grantor> Wake for Cell<G> {
+    fn wake(self: Arc<Self>) {
+        self.wake_by_ref();
+    }
+
+    fn wake_by_ref(self: &Arc<Self>) {
+        let caller = self.caller.lock();
+        let waker = caller.waker.clone();
+        let is_summoned = caller.summons.is_some();
+        drop(caller);
+        self.claims.note_answer(self.key, is_summoned);
+        if let Some(waker) = waker {
+            waker.wake();
+        }
+    }
+}
+
+impl<G: Grantor> Watched for Cell<G> {
+    fn caller(&self) -> &Mutex<Caller> {
+        &self.caller
+    }
+
+    fn unclaimed_grant(&self) -> Option<GrantTimes> {
+        let mut channel = self.channel.lock();
+        if let Channel::Open(receiver) = &mut *channel {
+            *channel = match receiver.try_recv() {
+                Ok(answer) => Channel::Answered(Box::new(answer)),
+                Err(oneshot::error::TryRecvError::Closed) => Channel::Closed,
+                Err(oneshot::error::TryRecvError::Empty) => return None,
+            };
+        }
+        if let Channel::Answered(answer) = &*channel { G::times(answer) } else { None }
+    }
+
+    fn give_back(&self, late_since: Option<Timestamp>) {
+        // The lock is kept, so that the request is not sent again before its slot is given back.
+        let mut channel = self.channel.lock();
+        *channel = match std::mem::replace(&mut *channel, Channel::Closed) {
+            Channel::Answered(answer) => {
+                self.grantor.give_back(*answer).map_or(Channel::Closed, |receipt| {
+                    Channel::GivenBack { receipt: Box::new(receipt), late_since }
+                })
+            }
+            other @ (Channel::Open(_) | Channel::GivenBack { .. } | Channel::Closed) => other,
+        };
+    }
+}

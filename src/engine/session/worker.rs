@@ -1,0 +1,168 @@
+//! Whether a worker can start a call now, and how late it usually is.
+//!
+//! ```text
+//! timestamps ──► WorkerWatch ──► Worker ──► owners on this node
+//!                                  └──► LateWorkers ──► ListedWorkers ──► owners on another node
+//! ```
+//!
+//! A worker sends timestamps while its requests wait and it can take a grant. The node of its
+//! session watches the gaps between them. `throttle::workers` has the rules that owners apply.
+
+use std::num::NonZeroU64;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use super::lateness::Lateness;
+use super::presence::Presence;
+use crate::time::{Timestamp, nanos_of};
+
+/// Shorter gaps never count, because timers and a busy machine cause them too.
+pub const SHORTEST_SILENCE: Duration = Duration::from_millis(100);
+
+/// Identifies a worker among those of one node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct WorkerId(pub NonZeroU64);
+
+/// What is known about one worker. Written by its [`WorkerWatch`], and read by routers and owners.
+#[derive(Debug)]
+pub struct Worker {
+    id: WorkerId,
+    presence: Presence,
+    /// The longest gap that is no silence. Zero while the worker need not send timestamps.
+    tolerance_nanos: AtomicU64,
+    lateness_nanos: AtomicU64,
+}
+
+impl Worker {
+    /// A worker that is never silent, and always this late.
+    #[must_use]
+    pub fn late_by(id: WorkerId, lateness: Duration) -> Self {
+        Self {
+            id,
+            presence: Presence::new(Timestamp::ZERO),
+            tolerance_nanos: AtomicU64::new(0),
+            lateness_nanos: AtomicU64::new(nanos_of(lateness)),
+        }
+    }
+
+    /// The id by which owners on other nodes know the worker.
+    #[must_use]
+    pub const fn id(&self) -> WorkerId {
+        self.id
+    }
+
+    /// Whether the worker has sent a timestamp within `silence`, or need not send any.
+    #[inline]
+    pub fn is_present(&self, now: Timestamp, silence: Duration) -> bool {
+        self.tolerance()
+            .is_none_or(|tolerance| self.presence.is_present(now, silence.max(tolerance)))
+    }
+
+    /// How late the worker usually is. Zero if it is prompt.
+    #[inline]
+    pub fn lateness(&self) -> Duration {
+        Duration::from_nanos(self.lateness_nanos.load(Ordering::Relaxed))
+    }
+
+    #[inline]
+    fn tolerance(&self) -> Option<Duration> {
+        let nanos = self.tolerance_nanos.load(Ordering::SeqCst);
+        (nanos > 0).then(|| Duration::from_nanos(nanos))
+    }
+
+    /// The time since the last timestamp if that is longer than the tolerance, and otherwise zero.
+    pub(super) fn silent_for(&self, now: Timestamp) -> Duration {
+        let gap = now.saturating_since(self.presence.last_contact());
+        if self.tolerance().is_some_and(|tolerance| gap > tolerance) { gap } else { Duration::ZERO }
+    }
+}
+
+/// Watches the timestamps of one worker.
+#[derive(Debug)]
+pub struct WorkerWatch {
+    worker: Arc<Worker>,
+    lateness: Lateness,
+}
+
+impl WorkerWatch {
+    /// A prompt worker without waiting requests.
+    #[must_use]
+    pub fn new(id: WorkerId) -> Self {
+        Self {
+            worker: Arc::new(Worker::late_by(id, Duration::ZERO)),
+            lateness: Lateness::default(),
+        }
+    }
+
+    /// The worker, for its requests.
+    #[must_use]
+    pub const fn worker(&self) -> &Arc<Worker> {
+        &self.worker
+    }
+
+    /// Sets the tightest delivery bound of the worker's waiting requests, within which the worker
+    /// must send a timestamp. `None` if the worker need not send any.
+    pub fn expect_within(&mut self, now: Timestamp, bound: Option<Duration>) {
+        let tolerance = bound.map(|bound| bound.max(SHORTEST_SILENCE));
+        let previous = self.worker.tolerance();
+        if tolerance == previous {
+            return;
+        }
+        // The time before a request began to wait is no silence.
+        if tolerance.is_some_and(|new| previous.is_none_or(|previous| new < previous)) {
+            self.worker.presence.restart(now);
+        }
+        self.worker.tolerance_nanos.store(tolerance.map_or(0, nanos_of), Ordering::SeqCst);
+    }
+
+    /// Records a timestamp. Returns whether an owner on this node has passed over the worker, whose
+    /// suspended requests must then be queued again.
+    #[must_use]
+    pub fn record_contact(&mut self, now: Timestamp) -> bool {
+        if self.worker.tolerance().is_some() {
+            self.record_silence(now, self.worker.silent_for(now));
+        }
+        self.worker.presence.record_contact(now)
+    }
+
+    /// Records a silence that has ended at `now`, such as one that has ended a previous session.
+    pub fn record_silence(&mut self, now: Timestamp, silence: Duration) {
+        let usual = self.lateness.observe(now, silence);
+        self.worker.lateness_nanos.store(nanos_of(usual), Ordering::Relaxed);
+    }
+
+    /// When the worker was last heard from, if it is silent at `now`.
+    #[must_use]
+    pub fn silent_since(&self, now: Timestamp) -> Option<Timestamp> {
+        (!self.worker.silent_for(now).is_zero()).then(|| self.worker.presence.last_contact())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ID: WorkerId = WorkerId(NonZeroU64::MIN);
+
+    const fn ms(millis: u64) -> Duration {
+        Duration::from_millis(millis)
+    }
+
+    fn at(millis: u64) -> Timestamp {
+        Timestamp::ZERO + ms(millis)
+    }
+
+    #[test]
+    fn a_worker_is_silent_only_while_its_requests_wait() {
+        let mut watch = WorkerWatch::new(ID);
+        assert!(watch.worker().is_present(at(9_000), ms(100)));
+        watch.expect_within(at(9_000), Some(ms(3_000)));
+        assert!(watch.worker().is_present(at(12_000), ms(100)));
+        watch.expect_within(at(12_000), Some(ms(100)));
+        assert!(watch.worker().is_present(at(12_100), ms(100)));
+        assert!(!watch.worker().is_present(at(12_101), ms(100)));
+        assert!(watch.record_contact(at(12_500)), "it was passed over");
+        assert!(!watch.record_contact(at(12_525)));
+    }
+}
