@@ -91,6 +91,7 @@ class AsyncTurnstile(AsyncThrottling):
     async def _acquire(self, pending: PendingAcquire) -> Slot:
         sessions, ids = self._handle.sessions, self._handle.ids
         pending.supersedes = ids.supersede
+        pending.loop = asyncio.get_running_loop()
         first = sessions.first
         inner = InnerCall.of(pending, first.cluster, blocks=False)
         pending.is_inner = inner is not None and bool(inner.outers)
@@ -107,7 +108,7 @@ class AsyncTurnstile(AsyncThrottling):
             held = pending.answer.result()
             sessions.learn(pending.connection, held.grant)
             # The grant may have become too old on its way from the session's thread to this task.
-            while not ends_wait(held.grant, span):
+            while not (held.claim() and ends_wait(held.grant, span)):
                 session.reacquire(pending, held)
                 await completion(pending.answer)
                 held = pending.answer.result()

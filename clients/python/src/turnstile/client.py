@@ -227,7 +227,7 @@ class Turnstile(BlockingThrottling):
             held = pending.answer.result()
             sessions.learn(pending.connection, held.grant)
             # The grant may have become too old on its way from the session's thread to this one.
-            while not ends_wait(held.grant, span):
+            while not (held.claim() and ends_wait(held.grant, span)):
                 session.reacquire(pending, held)
                 held = pending.answer.result()
         except BaseException as error:

@@ -44,7 +44,9 @@ from ..v1 import throttle_pb2 as v1
 from .admission import Admission
 from .calls import SERVICE, UnaryCalls
 from .expiries import Expiries
+from .listeners import Listeners
 from .start_reports import StartReports
+from .unclaimed import Unclaimed
 
 _MAX_STAMP_INTERVAL_SECONDS = 0.25
 _MIN_STAMP_INTERVAL_SECONDS = 0.001
@@ -70,6 +72,8 @@ class SessionProtocol:
         """Called before a request learns that it gets no slot. It may set another error."""
         self.on_stale_grant: Callable[[Grant], None] = lambda _: None
         """Called when a request is sent again because its grant is too old."""
+        self.listeners = Listeners()
+        self._unclaimed = Unclaimed()
         self._nodes = nodes
         """The number of nodes."""
         self._pending: dict[str, PendingAcquire] = {}
@@ -190,9 +194,11 @@ class SessionProtocol:
         """Requests a slot again whose grant reached its caller too late. The same attempt makes the
         node take back the former grant.
         """
-        self._held_ids.discard(slot.request_id)
         is_open = self._admission.remove_held(slot)
-        self.on_stale_grant(slot.grant)
+        if not slot.is_taken_back:
+            self._held_ids.discard(slot.request_id)
+            self.on_stale_grant(slot.grant)
+        pending.note_miss(slot)
         if pending.request_id in self._pending:
             pending.fail(Superseded(_SUPERSEDED))
             return
@@ -220,7 +226,11 @@ class SessionProtocol:
             self._send(request)
 
     def give_back(self, slot: HeldSlot) -> None:
-        """Returns a slot that was not used."""
+        """Returns a slot that was not used, unless the session has taken it back."""
+        if slot.claim():
+            self._return(slot)
+
+    def _return(self, slot: HeldSlot) -> None:
         if self._is_current(slot):
             self._remove_held(slot)
             self._send_give_back(slot.request_id)
@@ -332,28 +342,36 @@ class SessionProtocol:
         """Sends the messages that are due, and ends expired requests. Returns when to call again.
 
         While requests wait, the node gets a timestamp at a quarter of the tightest delivery bound,
-        so that the age of a grant is known well enough.
+        so that the age of a grant is known well enough. It gets none while all their callers are
+        blocked, and then passes over these requests.
         """
+        if self._unclaimed:
+            for slot in self._unclaimed.take_back(now):
+                self._return(slot)
         for expired in self._expiries.pop_expired(now):
             self._expire(expired, now)
         if now >= self._admission.refill_at:
             for pending in self._admission.refill(now):
                 self._send_parked(pending)
         self._ages_at = 0
-        next_at = min(now + 60, self._admission.refill_at)
+        next_at = min(now + 60, self._admission.refill_at, self._unclaimed.next_at)
         if self._pending and self._link is not None:
-            interval = _MAX_STAMP_INTERVAL_SECONDS
-            if self._delivery_bounds:
-                quarter = min(self._delivery_bounds) / 4 / NANOS
-                interval = max(min(quarter, interval), _MIN_STAMP_INTERVAL_SECONDS)
-            if now >= self._stamped_at + interval:
-                self._send(v1.SessionRequest())
-            next_at = min(next_at, self._stamped_at + interval)
+            next_at = min(next_at, self._poll_stamps(now))
         if self._start_reports:
             self._send_start_reports(now)
             next_at = min(next_at, self._start_reports.next_at(now))
         expires_at = self._expiries.next_at
         return next_at if expires_at is None else min(next_at, expires_at)
+
+    def _poll_stamps(self, now: float) -> float:
+        interval = _MAX_STAMP_INTERVAL_SECONDS
+        if self._delivery_bounds:
+            quarter = min(self._delivery_bounds) / 4 / NANOS
+            interval = max(min(quarter, interval), _MIN_STAMP_INTERVAL_SECONDS)
+        if now >= self._stamped_at + interval and not self.listeners.are_all_blocked:
+            self._send(v1.SessionRequest())
+        due_at = self._stamped_at + interval
+        return min(self.listeners.call_roll(now, interval), due_at if due_at > now else math.inf)
 
     def _add_expiry(self, pending: PendingRequest) -> None:
         self._expiries.add(self._expires_at(pending), pending)
@@ -417,18 +435,20 @@ class SessionProtocol:
 
     # Messages to the node.
 
-    def _send(self, request: v1.SessionRequest) -> None:
+    def _send(self, request: v1.SessionRequest, *, is_acquire: bool = False) -> None:
         if self._link is not None:
-            now = time.monotonic_ns()
-            request.stamp_nanos = now
-            self._stamped_at = now / NANOS
+            # An acquire needs its timestamp for the age of its grant.
+            if is_acquire or not self.listeners.are_all_blocked:
+                now = time.monotonic_ns()
+                request.stamp_nanos = now
+                self._stamped_at = now / NANOS
             self._link.grpc.send(self._stream, request.SerializeToString())
 
     def _send_or_park(
         self, pending: PendingAcquire, with_age: bool, *, is_resend: bool = False
     ) -> None:
         if self._link is not None and self._admission.add(pending, is_resend=is_resend):
-            self._send(self._to_request(pending, with_age))
+            self._send(self._to_request(pending, with_age), is_acquire=True)
 
     def _send_parked(self, pending: PendingAcquire) -> None:
         pending.asked_at = time.monotonic_ns()
@@ -438,7 +458,7 @@ class SessionProtocol:
         if is_new and not pending.is_try:
             # The node ranks the earlier calls by their arrival. With an age, this one would pass.
             request.acquire.ClearField("waited")
-        self._send(request)
+        self._send(request, is_acquire=True)
 
     def _resend(self, pending: PendingAcquire, late: Grant, *, is_open: bool) -> None:
         """Requests a slot again. ``is_open`` tells whether this session holds the late grant."""
@@ -492,6 +512,7 @@ class SessionProtocol:
     def _add(self, pending: PendingAcquire) -> None:
         self._pending[pending.request_id] = pending
         self._pending_tries += pending.is_try
+        self.listeners.add(pending.loop)
         if bound := pending.delivery_nanos:
             self._delivery_bounds[bound] = self._delivery_bounds.get(bound, 0) + 1
 
@@ -499,6 +520,7 @@ class SessionProtocol:
         self._admission.remove(pending, held)
         del self._pending[pending.request_id]
         self._pending_tries -= pending.is_try
+        self.listeners.remove(pending.loop)
         bound = pending.delivery_nanos
         if bound and (others := self._delivery_bounds.pop(bound) - 1):
             self._delivery_bounds[bound] = others
@@ -581,7 +603,9 @@ class SessionProtocol:
             return
         if not pending.answer.succeed(slot):
             self.give_back(slot)
-        elif pending.has_chosen_id:
+            return
+        self._unclaimed.add(slot, self.listeners.blocked_seconds(pending.loop))
+        if pending.has_chosen_id:
             self._held_ids.add(pending.request_id)
 
     def _handle_failure(self, pending: PendingAcquire, failed: v1.Failed) -> None:

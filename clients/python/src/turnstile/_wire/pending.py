@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from asyncio import AbstractEventLoop
 from concurrent.futures import Future
 from dataclasses import dataclass, field
 from threading import Thread
@@ -57,6 +58,29 @@ class HeldSlot:
     """
     duration: int = UNFINISHED_NANOS
     """An upper bound of the time from ``started_age`` until the call returned, in nanoseconds."""
+    received_at: int = field(default_factory=time.monotonic_ns)
+    """In nanoseconds of the monotonic clock."""
+    takers: list[bool] = field(default_factory=list)
+    """For each attempt to take the slot, whether its caller made it. Appending is atomic, so both
+    threads agree on the first one.
+    """
+
+    def claim(self) -> bool:
+        """Takes the slot for its caller. Returns ``False`` if the session has taken it back."""
+        self.takers.append(True)
+        return self.takers[0]
+
+    def take_back(self) -> bool:
+        """Takes the slot for the session, and returns whether no one had taken it before."""
+        if self.takers:
+            return False
+        self.takers.append(False)
+        return not self.takers[0]
+
+    @property
+    def is_taken_back(self) -> bool:
+        """Whether the session has returned the slot, because its caller did not claim it."""
+        return bool(self.takers) and not self.takers[0]
 
 
 @dataclass(slots=True, eq=False)
@@ -97,6 +121,12 @@ class PendingAcquire:
     """How often it was sent with its current request id."""
     joined_thread: Thread | None = None
     """The thread that waits, if Python joins it before the program ends."""
+    loop: AbstractEventLoop | None = None
+    """The loop of the task that waits. ``None`` if a thread waits."""
+    has_missed_grant: bool = False
+    """Whether the caller has looked at a grant too late."""
+    lateness_nanos: int = 0
+    """How late the caller was for its previous grant, if it has missed at least two."""
     failures_before: int = 0
     """The protocol's count of failures when this request was added."""
     answer: Answer[HeldSlot] = field(default_factory=Answer)
@@ -183,6 +213,14 @@ class PendingAcquire:
         """Gives the caller an error, unless it has an answer or has cancelled."""
         self.answer.fail(error)
 
+    def note_miss(self, slot: HeldSlot) -> None:
+        """Notes that the caller has looked at a grant too late. A single miss may be due to a
+        stall, and changes nothing.
+        """
+        if self.has_missed_grant:
+            self.lateness_nanos = time.monotonic_ns() - slot.received_at
+        self.has_missed_grant = True
+
     def waited_nanos(self) -> int:
         """The time since the request began, at all nodes together."""
         return time.monotonic_ns() - self.began_at
@@ -245,6 +283,8 @@ class PendingAcquire:
             message.waited.CopyFrom(to_duration(now - self.queued_at))
         if self.timeout_seconds is not None:
             set_duration(message.timeout, max(to_nanos(self.timeout_seconds) - waited, 1))
+        if self.lateness_nanos and not self.is_try:
+            set_duration(message.lateness, self.lateness_nanos)
         spent = waited if with_age else 0
         if self.max_wait_seconds is not None:
             set_duration(message.max_wait, max(to_nanos(self.max_wait_seconds) - spent, 0))
