@@ -228,7 +228,7 @@ impl Router {
                 let outcome = {
                     let message = attempts.next(request);
                     let mut pending =
-                        self.enqueue(&route, request, &sender, target, message, ticket);
+                        self.enqueue(&route, request, &mut sender, target, message, ticket);
                     let claimed = pending.reply().await;
                     ticket = pending
                         .take_ticket()

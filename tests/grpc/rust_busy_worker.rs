@@ -53,6 +53,24 @@ async fn a_worker_that_computes_in_slices_makes_all_its_calls() {
     .await;
 }
 
+/// The session needs a thread of its own, because no ping could be answered within a second.
+#[tokio::test]
+async fn a_worker_on_one_thread_is_served_between_slices_of_over_a_second() {
+    let process = ServerProcess::start(&mut memory_node());
+    let remote = Throttler::connect([process.address().to_string()]).lazy().unwrap();
+    let computing = async {
+        loop {
+            tokio::task::yield_now().await;
+            std::thread::sleep(Duration::from_millis(1_100));
+        }
+    };
+    let connection = per_second(10);
+    tokio::select! {
+        () = computing => {}
+        made = soon(calls(&remote, &connection, 2).count()) => assert_eq!(made, 2),
+    }
+}
+
 #[tokio::test]
 async fn waiting_calls_keep_their_order_through_a_stall_of_several_windows() {
     with_both(async |embedded, remote| {

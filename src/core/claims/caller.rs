@@ -13,7 +13,7 @@ pub(super) enum Task {
 }
 
 impl Task {
-    fn current() -> Self {
+    pub(super) fn current() -> Self {
         tokio::task::try_id().map_or_else(|| Self::Thread(std::thread::current().id()), Self::Tokio)
     }
 }

@@ -45,20 +45,6 @@ pub(crate) enum Claimed<G: Grantor> {
     GivenBack { receipt: G::Receipt, late_by: Option<Duration> },
 }
 
-/// Counts the grants that one request has missed.
-#[derive(Debug, Default)]
-pub(crate) struct Misses {
-    has_missed: bool,
-}
-
-impl Misses {
-    /// Notes a miss. Returns the lateness that the request must state from now on. A single miss may
-    /// be due to a stall, and changes nothing.
-    pub(crate) fn add(&mut self, late_by: Duration) -> Option<Duration> {
-        std::mem::replace(&mut self.has_missed, true).then_some(late_by)
-    }
-}
-
 /// The receiving end of an answer.
 pub(crate) struct Claim<G: Grantor>(Receiver<G>);
 

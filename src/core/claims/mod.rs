@@ -19,6 +19,7 @@
 
 mod caller;
 mod claim;
+mod misses;
 mod watcher;
 
 use std::collections::BTreeMap;
@@ -31,7 +32,9 @@ use tokio::runtime::Handle;
 use tokio::sync::Notify;
 
 use self::claim::Watched;
-pub(crate) use self::claim::{Claim, Claimed, GrantTimes, Grantor, Misses};
+pub(crate) use self::claim::{Claim, Claimed, GrantTimes, Grantor};
+use self::misses::LateTasks;
+pub(crate) use self::misses::Misses;
 use self::watcher::Watcher;
 use crate::clock::Clock;
 use crate::engine::rate::Niceness;
@@ -49,6 +52,7 @@ pub(crate) trait Heartbeats: Send + Sync {
 
 /// The waiting requests of one client.
 pub(crate) struct Claims {
+    pub late_tasks: LateTasks,
     clock: Clock,
     runtime: Handle,
     heartbeats: Option<Box<dyn Heartbeats>>,
@@ -91,6 +95,7 @@ impl Claims {
         heartbeats: Option<Box<dyn Heartbeats>>,
     ) -> Arc<Self> {
         Arc::new(Self {
+            late_tasks: LateTasks::default(),
             clock,
             runtime,
             heartbeats,

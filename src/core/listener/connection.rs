@@ -31,9 +31,9 @@ use crate::security::TlsServer;
 
 /// How long an HTTP/2 connection is idle before the server sends a ping, and how long the client
 /// may take to answer. Short, because slots granted to a client that was cut off are lost to
-/// others.
-const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(2);
-const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(2);
+/// others. Most of the time goes to the answer, which a busy event loop gives only between two slices.
+const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(1);
+const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// How long an HTTP/1.1 connection may be without a complete request: between two requests, or
 /// while one begins. Longer than the 60 s of load balancers (AWS): they would otherwise send a

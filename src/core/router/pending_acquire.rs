@@ -135,17 +135,19 @@ impl Router {
             Claimed::Answer(reply) => reply,
             Claimed::GivenBack { receipt, late_by } => {
                 if let Some(late_by) = late_by {
-                    sender.miss(self, late_by);
+                    sender.note_given_back(self, late_by);
                 }
                 return Ok(Outcome::Detour(Detour::Returning(receipt)));
             }
         };
-        let mut slot = match granted_slot(reply).map_err(|error| error.of(pending.request))? {
+        let slot = match granted_slot(reply).map_err(|error| error.of(pending.request))? {
             Ok(slot) => slot,
             Err(why) => return Ok(Outcome::Detour(Detour::Unanswered(why, pending.into_owner()))),
         };
         let now = self.clock.now();
+        let age = now.saturating_since(slot.grant().released_at);
         if !slot.grant().is_expired(now) {
+            sender.note_claim(self, age);
             return Ok(Outcome::Granted(slot, now));
         }
         events::debug!(
@@ -154,11 +156,7 @@ impl Router {
             "a grant arrived after its delivery bound; the request is queued again"
         );
         self.metrics.count_stale_grant();
-        if sender.miss(self, now.saturating_since(slot.grant().released_at)) {
-            // An owner on another node would keep the request's previous worker.
-            slot.give_back();
-            return Ok(Outcome::Detour(Detour::Returning(Box::new(*slot.grant()))));
-        }
+        sender.note_expired(self, now, age);
         Ok(Outcome::Again(slot, pending.into_owner()))
     }
 
@@ -184,13 +182,14 @@ impl Router {
         &self,
         route: &Route,
         request: &'a AcquireRequest,
-        sender: &Sender<'_>,
+        sender: &mut Sender<'_>,
         target: Target,
         attempts::Message { attempt, began_at }: attempts::Message,
         ticket: Admitted,
     ) -> PendingAcquire<'a> {
         let now = self.clock.now();
         let worker = sender.worker(self);
+        let worker_id = worker.as_ref().map(|worker| worker.id());
         if sender.is_claiming() {
             self.workers.claims.note_poll();
         }
@@ -206,13 +205,13 @@ impl Router {
         let began_at = began_at.filter(|_| position.is_none());
         let waited = began_at.map(|at| now.saturating_since(at)).unwrap_or_default();
         let routed = || RoutedAcquire {
-            worker: worker.map(|worker| worker.id()),
+            worker: worker_id,
             ..RoutedAcquire::new(request, now, route.epoch(), attempt, began_at)
         };
         let (owner, answer) = match target {
             Target::Owner(Owner::Local(id, shard))
             | Target::Returning(Owner::Local(id, shard), _) => {
-                let (reply, answer) = ReplySender::channel_of(worker.cloned());
+                let (reply, answer) = ReplySender::channel_of(worker);
                 let mut acquire = Acquire::new(request, attempt, waited, reply);
                 acquire.ticket = position.or(acquire.ticket);
                 // If the owner has ended, the reply channel is dropped with the message, and the
@@ -222,7 +221,7 @@ impl Router {
             }
             Target::Owner(Owner::Remote(session))
             | Target::Returning(Owner::Remote(session), _) => {
-                if let Some(worker) = worker {
+                if let Some(worker) = &worker {
                     session.add_worker(worker);
                 }
                 let mut routed = routed();
@@ -231,7 +230,7 @@ impl Router {
                 (OwnerRef::Remote(session, number), answer)
             }
             Target::Again(slot, OwnerRef::Local(id, shard)) => {
-                let (reply, answer) = ReplySender::channel_of(worker.cloned());
+                let (reply, answer) = ReplySender::channel_of(worker);
                 let acquire = Acquire::new(request, attempt, waited, reply);
                 drop(shard.cast(Message::Requeue(request.key.clone(), *slot.grant(), acquire)));
                 slot.forget();

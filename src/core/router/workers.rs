@@ -34,13 +34,11 @@ pub enum Caller<'a> {
 pub(super) struct Sender<'a> {
     caller: Caller<'a>,
     misses: Misses,
-    /// Stands in for the embedding program after repeated misses. Only this request is that late.
-    own_worker: Option<Arc<Worker>>,
 }
 
 impl<'a> Sender<'a> {
     pub(super) fn new(caller: Caller<'a>) -> Self {
-        Self { caller, misses: Misses::default(), own_worker: None }
+        Self { caller, misses: Misses::default() }
     }
 
     /// Whether the caller's future may be left unpolled.
@@ -48,23 +46,38 @@ impl<'a> Sender<'a> {
         matches!(self.caller, Caller::Embedded)
     }
 
-    pub(super) fn worker<'b>(&'b self, router: &'b Router) -> Option<&'b Arc<Worker>> {
+    /// The worker for the next message. A late task of the embedding program counts as its own worker.
+    pub(super) fn worker(&mut self, router: &Router) -> Option<Arc<Worker>> {
         match self.caller {
             Caller::Unwatched => None,
-            Caller::Session(worker) => Some(worker),
-            Caller::Embedded => self.own_worker.as_ref().or(Some(&router.workers.embedded)),
+            Caller::Session(worker) => Some(Arc::clone(worker)),
+            Caller::Embedded => {
+                let Workers { embedded, claims, .. } = &router.workers;
+                let late_by = self.misses.lateness(&claims.late_tasks);
+                let own =
+                    late_by.and_then(|it| embedded.late_caller(it, || router.new_worker_id()));
+                Some(own.map_or_else(|| Arc::clone(embedded), Arc::new))
+            }
         }
     }
 
-    /// Notes that the caller looked at a grant only after `late_by`. Returns whether the request has
-    /// another worker from now on.
-    pub(super) fn miss(&mut self, router: &Router, late_by: Duration) -> bool {
-        let Some(lateness) = self.misses.add(late_by).filter(|_| self.is_claiming()) else {
-            return false;
-        };
-        let lateness = lateness.max(router.workers.embedded.lateness());
-        self.own_worker = Some(Arc::new(Worker::late_by(router.new_worker_id(), lateness)));
-        true
+    /// See [`Misses::add_given_back`].
+    pub(super) fn note_given_back(&mut self, router: &Router, late_by: Duration) {
+        self.misses.add_given_back(&router.workers.claims.late_tasks, late_by);
+    }
+
+    /// Notes that the caller has found a grant that was too old after `late_by`. The watcher had not
+    /// given the grant back, so the whole program is late.
+    pub(super) fn note_expired(&mut self, router: &Router, now: Timestamp, late_by: Duration) {
+        if self.is_claiming() && self.misses.add() {
+            router.workers.watch.lock().record_misses(now, late_by);
+        }
+    }
+
+    /// See [`Misses::note_claim`].
+    #[inline]
+    pub(super) fn note_claim(&self, router: &Router, age: Duration) {
+        self.misses.note_claim(&router.workers.claims.late_tasks, age);
     }
 }
 
@@ -72,6 +85,7 @@ impl<'a> Sender<'a> {
 pub(super) struct Workers {
     /// The program that embeds this node.
     pub embedded: Arc<Worker>,
+    watch: Arc<Mutex<WorkerWatch>>,
     /// The waiting futures of that program.
     pub claims: Arc<Claims>,
     /// How many ids were drawn besides that of `embedded`.
@@ -86,9 +100,10 @@ impl Workers {
     ) -> Self {
         let watch = WorkerWatch::new(WorkerId(NonZeroU64::MIN));
         let embedded = Arc::clone(watch.worker());
-        let heartbeats = EmbeddedHeartbeats { watch: Mutex::new(watch), routes };
+        let watch = Arc::new(Mutex::new(watch));
+        let heartbeats = EmbeddedHeartbeats { watch: Arc::clone(&watch), routes };
         let claims = Claims::new(clock, runtime, Some(Box::new(heartbeats)));
-        Self { embedded, claims, drawn_ids: AtomicU64::new(0) }
+        Self { embedded, watch, claims, drawn_ids: AtomicU64::new(0) }
     }
 }
 
@@ -106,7 +121,7 @@ impl Router {
 }
 
 struct EmbeddedHeartbeats {
-    watch: Mutex<WorkerWatch>,
+    watch: Arc<Mutex<WorkerWatch>>,
     routes: watch::Receiver<OpaqueArc<Route>>,
 }
 

@@ -20,6 +20,12 @@ use crate::time::{Timestamp, nanos_of};
 /// Shorter gaps never count, because timers and a busy machine cause them too.
 pub const SHORTEST_SILENCE: Duration = Duration::from_millis(100);
 
+/// For how long missed grants raise the lateness of their worker.
+const MISSES_COUNT_FOR: Duration = Duration::from_secs(60);
+
+/// An event loop usually needs this many turns to notice that it has missed a grant.
+const TURNS_PER_MISS: u32 = 2;
+
 /// Identifies a worker among those of one node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct WorkerId(pub NonZeroU64);
@@ -44,6 +50,13 @@ impl Worker {
             tolerance_nanos: AtomicU64::new(0),
             lateness_nanos: AtomicU64::new(nanos_of(lateness)),
         }
+    }
+
+    /// A worker for one caller in this worker's process, which has missed grants by `late_by`. `None`
+    /// if the whole process is that late.
+    pub fn late_caller(&self, late_by: Duration, id: impl FnOnce() -> WorkerId) -> Option<Self> {
+        let lateness = late_by / TURNS_PER_MISS;
+        (lateness > self.lateness()).then(|| Self::late_by(id(), lateness))
     }
 
     /// The id by which owners on other nodes know the worker.
@@ -83,6 +96,8 @@ impl Worker {
 pub struct WorkerWatch {
     worker: Arc<Worker>,
     lateness: Lateness,
+    /// The lateness that missed grants have shown, and until when it applies.
+    shown_by_misses: (Duration, Timestamp),
 }
 
 impl WorkerWatch {
@@ -92,6 +107,7 @@ impl WorkerWatch {
         Self {
             worker: Arc::new(Worker::late_by(id, Duration::ZERO)),
             lateness: Lateness::default(),
+            shown_by_misses: (Duration::ZERO, Timestamp::ZERO),
         }
     }
 
@@ -129,7 +145,19 @@ impl WorkerWatch {
     /// Records a silence that has ended at `now`, such as one that has ended a previous session.
     pub fn record_silence(&mut self, now: Timestamp, silence: Duration) {
         let usual = self.lateness.observe(now, silence);
-        self.worker.lateness_nanos.store(nanos_of(usual), Ordering::Relaxed);
+        let (shown, until) = self.shown_by_misses;
+        let lateness = if now < until { usual.max(shown) } else { usual };
+        self.worker.lateness_nanos.store(nanos_of(lateness), Ordering::Relaxed);
+    }
+
+    /// Records that one request has missed two grants in a row, the second one by `late_by`.
+    ///
+    /// The request was first in its queue, so no stall explains both misses. The timestamps of such a
+    /// worker come from another thread, or its turns are short but many.
+    pub fn record_misses(&mut self, now: Timestamp, late_by: Duration) {
+        let lateness = late_by / TURNS_PER_MISS;
+        self.shown_by_misses = (lateness, now + MISSES_COUNT_FOR);
+        self.worker.lateness_nanos.fetch_max(nanos_of(lateness), Ordering::Relaxed);
     }
 
     /// When the worker was last heard from, if it is silent at `now`.
@@ -151,6 +179,17 @@ mod tests {
 
     fn at(millis: u64) -> Timestamp {
         Timestamp::ZERO + ms(millis)
+    }
+
+    #[test]
+    fn missed_grants_raise_the_lateness_for_a_minute() {
+        let mut watch = WorkerWatch::new(ID);
+        watch.record_misses(at(0), ms(300));
+        let found = [59_000, 61_000].map(|millis| {
+            watch.record_silence(at(millis), Duration::ZERO);
+            watch.worker().lateness()
+        });
+        assert_eq!(found, [ms(150), Duration::ZERO]);
     }
 
     #[test]

@@ -155,6 +155,7 @@ impl<T: ReplyChannel> Shard<T> {
                 throttle.begin_failover_grace(grace);
             }
             let known = throttle.limiter().limits().count();
+            throttle.note_lateness(now, acquire.reply.lateness(), |reply| reply.lateness());
             throttle.acquire(now, acquire, config, sequence, throttle_effects);
             if known > 0 && throttle.limiter().limits().count() > known {
                 differing = Some(throttle.limiter().limits().collect());

@@ -71,6 +71,7 @@ use self::demand::next_demand;
 use self::lanes::Lanes;
 use self::line::Line;
 use self::supply::Supply;
+use self::workers::is_very_slow;
 use crate::calendar::Calendar;
 use crate::cost::Cost;
 use crate::fault::Fault;
@@ -154,6 +155,19 @@ impl<T> Throttle<T> {
     ) {
         self.last_acquire_at = now.local;
         self.admission(now, sequence, effects).acquire(acquire, config);
+    }
+
+    /// Notes the lateness of the worker whose request is about to join the queue.
+    #[inline]
+    pub fn note_lateness(&mut self, now: Now, lateness: Duration, of: impl Fn(&T) -> Duration) {
+        let (mirror, slow_share) = self.supply.mirror_and_share();
+        let is_slow = |lateness| is_very_slow(lateness, mirror.limiter());
+        // Every new worker looks prompt, so only a request that meets very slow workers counts.
+        let meets_slow = slow_share.is_held()
+            || self.line.queue().first().is_some_and(|first| is_slow(of(&first.reply)));
+        if meets_slow && !is_slow(lateness) {
+            slow_share.note_prompt_request(now.ledger, mirror.limiter());
+        }
     }
 
     /// Removes a waiter if `is_gone` returns `true` for its reply, and returns that reply. A retry

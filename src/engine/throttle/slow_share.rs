@@ -1,7 +1,7 @@
 //! How much of a connection's limits late workers may take at a time.
 //!
 //! - While prompt workers use the connection, very slow workers are passed over when their
-//!   unreported calls take a quarter of a limit.
+//!   unreported calls take a fifth of a limit.
 //! - A backlog of late workers that is not urgent is **spread**: it gets the free slots of a window
 //!   in portions. Granted together, these slots would also become free together. An urgent request
 //!   that arrives while their calls are still starting would then be passed by more than a window.
@@ -19,8 +19,8 @@ use crate::rate::Niceness;
 use crate::time::LedgerTime;
 
 /// Very slow workers may hold this part of each limit. If their calls block a slot for four windows,
-/// about four fifths of the limit are still used.
-const SLOW_PARTS: u64 = 4;
+/// 85 % of the limit is still used.
+const SLOW_PARTS: u64 = 5;
 
 /// A whole limit is spread over its window, but over at most so many times the worker's lateness.
 const MOST_PORTIONS: u32 = 8;
@@ -57,14 +57,32 @@ struct HeldCall {
 }
 
 impl SlowShare {
-    /// Notes the report of a worker that is not very slow. A request proves less, because every new
-    /// worker looks prompt.
+    /// Notes a call of a worker that is not very slow. It counts only briefly, because the same
+    /// worker may be about to become very slow.
     #[inline]
-    pub(super) fn note_prompt(&mut self, now: LedgerTime, limiter: &Limiter) {
+    pub(super) fn note_prompt_call(&mut self, now: LedgerTime, limiter: &Limiter) {
+        self.contend(now, limiter, Duration::ZERO);
+    }
+
+    /// Notes that a request of such a worker has met very slow workers. That outlasts the gaps
+    /// between occasional urgent calls, which would otherwise find all slots blocked.
+    pub(super) fn note_prompt_request(&mut self, now: LedgerTime, limiter: &Limiter) {
+        self.contend(now, limiter, UNUSED_FOR);
+    }
+
+    #[inline]
+    fn contend(&mut self, now: LedgerTime, limiter: &Limiter, beyond_window: Duration) {
         let window = limiter.guard_times().map(|times| times.window).unwrap_or_default();
-        // This outlasts the gaps between occasional urgent calls, which would find all slots blocked.
-        self.contended_until = now + window + UNUSED_FOR;
+        // The next call in a slot comes a little more than one window later.
+        let until = now + window + beyond_window.max(window / 2);
+        self.contended_until = self.contended_until.max(until);
         self.note_if_full(now, limiter);
+    }
+
+    /// Whether very slow workers hold any slot.
+    #[inline]
+    pub(super) fn is_held(&self) -> bool {
+        self.held.as_ref().is_some_and(|held| !held.calls.is_empty())
     }
 
     /// Counts the grant of a very slow worker, whose number is higher than all before.

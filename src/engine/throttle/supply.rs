@@ -284,7 +284,7 @@ impl Supply {
         let reports = self.reports.slot_ended(now.ledger, charge, number, report)?;
         self.mirror.record_report(now.ledger, &reports.connection);
         if !self.slow_share.release(number) && report.is_some() {
-            self.slow_share.note_prompt(now.ledger, self.mirror.limiter());
+            self.slow_share.note_prompt_call(now.ledger, self.mirror.limiter());
         }
         Some(reports)
     }

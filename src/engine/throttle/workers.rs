@@ -5,8 +5,8 @@
 //! a late worker cost only its own slots:
 //!
 //! 1. The default delivery bound of a request follows the lateness of its worker.
-//! 2. A request is **passed over** while its worker or its router is silent beyond that bound. The
-//!    request keeps its rank.
+//! 2. A request is **passed over** while its worker or its router is silent for too long to use that
+//!    bound. The request keeps its rank.
 //! 3. A worker is **very slow** if its lateness exceeds half of the window, so that each of its
 //!    calls blocks a slot for much longer than a window. `slow_share` bounds what these take.
 
@@ -15,12 +15,16 @@ use std::time::Duration;
 use crate::limiter::{DeliveryBounds, Limiter};
 use crate::queue::Waiter;
 
-/// The bound of a late worker is this many times its lateness. The worker may need one turn to read
-/// its grant, and another to start the call.
-const BOUND_PER_LATENESS: u32 = 3;
+/// The bound of a late worker is this many times its lateness. Between the socket and the call, a
+/// grant waits for up to four turns of an event loop, and looks older by the turn that its timestamp
+/// has waited.
+const BOUND_PER_LATENESS: u32 = 6;
+
+/// A late worker is silent after this many times its lateness.
+const SILENCE_PER_LATENESS: u32 = 3;
 
 /// A slot is of use to a late worker if this many times its lateness is left of the bound.
-const LEAST_BOUND_PER_LATENESS: u32 = 2;
+const LEAST_BOUND_PER_LATENESS: u32 = 4;
 
 /// What an owner knows about the workers behind the replies `T`.
 pub trait Workers<T> {
@@ -88,6 +92,7 @@ pub(super) fn is_passed_over<T>(
     let lateness = workers.lateness(&waiter.reply);
     let is_silent = |bound| !workers.is_present(&waiter.reply, bound);
     // A healthy caller is silent for longer if the bound comes from a limit that it does not know.
-    is_silent(bound_for(lateness, bounds)) && is_silent(waiter.terms.stated_delivery_bound())
+    is_silent(bounds.closest_to(lateness.saturating_mul(SILENCE_PER_LATENESS)))
+        && is_silent(waiter.terms.stated_delivery_bound())
         || is_share_full && is_very_slow(lateness, limiter)
 }

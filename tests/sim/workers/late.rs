@@ -97,10 +97,19 @@ fn a_worker_that_dies_costs_the_others_nothing() {
 
 #[test]
 fn a_very_slow_worker_is_served_with_a_part_of_the_limit() {
-    for (slice, least_calls) in [(2_000, 40), (5_000, 10)] {
+    for (slice, least_calls) in [(2_000, 40), (5_000, 4)] {
         let late = Worker { slice: ms(slice), ..Worker::default() };
         assert!(assert_costs_only_its_own_slots(&late, 70) >= least_calls, "{late:?}");
     }
+}
+
+#[test]
+fn the_first_call_of_a_prompt_worker_does_not_wait_for_the_backlog_of_a_very_slow_one() {
+    let worker = Worker { slice: ms(2_000), ..Worker::default() };
+    let backlog = (0..400).map(|number| Call { worker: worker.clone(), ..call(number, 1, 5) });
+    let prompt = Call { made_at: SETTLED_AT, ..call(0, 1, 5) };
+    let run = Run::new(limit(COUNT, 1), backlog.chain([prompt])).until(2 * SETTLED_AT);
+    assert!(run.starts.iter().any(|(number, _)| *number == 400));
 }
 
 #[test]

@@ -8,7 +8,7 @@ use std::time::Duration;
 use turnstile_engine::grant::{Attempt, CallReport, Grant, StartReport};
 use turnstile_engine::rate::{Limits, Niceness, RateLimit};
 use turnstile_engine::scope::Scoping;
-use turnstile_engine::session::{self, WorkerId, WorkerWatch};
+use turnstile_engine::session::{WorkerId, WorkerWatch};
 use turnstile_engine::shard::StartedCall;
 use turnstile_engine::terms::stated_delivery_bound;
 use turnstile_engine::throttle::Acquire;
@@ -49,9 +49,7 @@ struct Request {
     /// The number of the session in which it was last sent.
     sent_in: u64,
     times_sent: u64,
-    misses: u32,
-    /// How late its worker was for the last grant.
-    late_by: Duration,
+    has_missed: bool,
     caller: Option<Caller>,
 }
 
@@ -176,8 +174,11 @@ impl Run {
             Event::Send(number) => self.send(number),
             Event::Receive(number, grant) if grant.is_expired(self.owner.now) => {
                 self.late_grants += 1;
-                self.requests[number].misses += 1;
-                self.requests[number].late_by = self.owner.now.saturating_since(grant.released_at);
+                let request = &mut self.requests[number];
+                if std::mem::replace(&mut request.has_missed, true) {
+                    let late_by = self.owner.now.saturating_since(grant.released_at);
+                    self.sessions[request.session].watch.record_misses(self.owner.now, late_by);
+                }
                 self.send(number);
             }
             Event::Receive(number, grant) => self.start(number, &grant),
@@ -294,10 +295,7 @@ impl Run {
             terms.cost = terms.cost.with_tokens(1);
             terms.niceness = Niceness::new(self.calls[number].niceness);
         });
-        acquire.reply.worker = Some(match state.misses {
-            0 | 1 => Arc::clone(session.watch.worker()),
-            _ => Arc::new(session::Worker::late_by(WorkerId(NonZeroU64::MIN), state.late_by)),
-        });
+        acquire.reply.worker = Some(Arc::clone(session.watch.worker()));
         let attempt = Attempt::new(1).map(|attempt| attempt.with_message_number(state.times_sent));
         state.times_sent += 1;
         state.sent_in = session.number;

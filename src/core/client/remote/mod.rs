@@ -29,6 +29,7 @@ mod scope_probe;
 mod session;
 mod slot;
 mod stall;
+mod transport_thread;
 mod unconfirmed;
 mod waiting;
 

@@ -71,17 +71,11 @@ impl<'a> PendingAcquire<'a> {
         parked: Option<&'a ParkedUntil>,
     ) -> Self {
         let number = remote.last_number.fetch_add(1, Ordering::Relaxed);
-        let sending = Sending { number, queued_at, times_sent: 0, lateness: None };
+        let mut misses = Misses::default();
+        let lateness = misses.lateness(&remote.claims.late_tasks);
+        let sending = Sending { number, queued_at, times_sent: 0, lateness };
         let answer = enqueue(remote, request.clone(), sending, parked);
-        Self {
-            remote,
-            number,
-            request,
-            answer,
-            parked,
-            misses: Misses::default(),
-            is_answered: false,
-        }
+        Self { remote, number, request, answer, parked, misses, is_answered: false }
     }
 
     pub(super) async fn permit(
@@ -94,7 +88,10 @@ impl<'a> PendingAcquire<'a> {
             let granted = match claimed {
                 Claimed::Answer(answer) => answer.unwrap_or(Err(AcquireError::Disconnected))?,
                 Claimed::GivenBack { receipt, late_by } => {
-                    self.send_again(receipt, late_by);
+                    if let Some(late_by) = late_by {
+                        self.misses.add_given_back(&self.remote.claims.late_tasks, late_by);
+                    }
+                    self.send_again(receipt);
                     continue;
                 }
             };
@@ -105,12 +102,13 @@ impl<'a> PendingAcquire<'a> {
             let now = clock.now();
             if !granted.grant.is_expired(now) {
                 let grant = granted.grant;
+                let age = now.saturating_since(grant.proposed_at.max(granted.queued_at));
+                self.misses.note_claim(&self.remote.claims.late_tasks, age);
                 let slot = RemoteSlot::new(self.remote, granted);
                 return Ok(Permit::new(grant, Slot::Remote(slot), clock));
             }
-            // The node takes the slot back when it gets the same request again.
-            let late_by = now.saturating_since(granted.grant.proposed_at.max(granted.queued_at));
-            self.send_again(Position::of(&granted), Some(late_by));
+            // The node takes the slot back when it gets the same request again, and counts the miss.
+            self.send_again(Position::of(&granted));
             // After a failover, the request reaches an owner that does not know this grant.
             if let Some(lease) = granted.grant.lease {
                 let calls = self.remote.calls.clone();
@@ -123,12 +121,11 @@ impl<'a> PendingAcquire<'a> {
         }
     }
 
-    /// Sends the request again after a grant that it has not used. `late_by` is set if the caller has
-    /// missed that grant.
-    fn send_again(&mut self, position: Position, late_by: Option<Duration>) {
+    /// Sends the request again after a grant that it has not used.
+    fn send_again(&mut self, position: Position) {
         let Position { id, attempt, queued_at } = position;
         let request = AcquireRequest { id, attempt, ..self.request.clone() };
-        let lateness = late_by.and_then(|late_by| self.misses.add(late_by));
+        let lateness = self.misses.lateness(&self.remote.claims.late_tasks);
         let sending = Sending { number: self.number, queued_at, times_sent: 1, lateness };
         self.answer = enqueue(self.remote, request, sending, self.parked);
         self.is_answered = false;

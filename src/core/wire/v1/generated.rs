@@ -196,9 +196,9 @@ pub struct Acquire {
     /// releases ignore it.
     #[prost(enumeration = "JobCall", tag = "19")]
     pub job_call: i32,
-    /// How long the caller took to look at its previous grant, if it has missed at least two grants in
-    /// a row. The request then gets a delivery bound that allows for this time. For sessions; former
-    /// releases ignore it.
+    /// How long the caller takes to look at a grant, if that has made the client give back two of its
+    /// grants in a row. The request then gets a delivery bound that allows for this time. For
+    /// sessions; former releases ignore it.
     #[prost(message, optional, tag = "20")]
     pub lateness: ::core::option::Option<::prost_types::Duration>,
 }
@@ -7932,7 +7932,7 @@ pub mod routed_adjustment {
         /// Begins the lease of a hold anew.
         #[prost(message, tag = "10")]
         Renew(super::RoutedHold),
-        /// Counts a charge of the previous owner for longer. Sent from level 11 on.
+        /// Counts a charge of the previous owner for longer. Only release 0.4.0 sends it.
         #[prost(message, tag = "12")]
         Report(super::RoutedChargeStart),
     }

@@ -3,6 +3,7 @@
 
 mod expired;
 mod headroom;
+mod late_workers;
 mod limits;
 mod order;
 mod patience;

@@ -241,7 +241,7 @@ impl Session {
         request_id: &ClientRequestId,
         mode: AcquireMode,
         parsed: Result<ParsedAcquire, BadField>,
-        mut lateness: Option<Duration>,
+        lateness: Option<Duration>,
     ) -> Result<Option<Reply>, Problem> {
         let mut parsed = ParsedAcquire { id: Some(request_id.clone()), ..parsed? };
         parsed.limits = self.limits.share(parsed.limits);
@@ -260,7 +260,9 @@ impl Session {
                 self.requests.remove(id)
         {
             // A single miss may be due to a stall, and changes nothing.
-            lateness = lateness.or(had_missed.then(|| permit.time_since_grant()));
+            if had_missed {
+                self.worker.record_misses(permit.time_since_grant());
+            }
             // The grant expired on its way to the client. The owner reclaims the slot when it gets
             // the same call again. A new owner could not, and the place would stay taken.
             self.slots.end_hold_later(&permit);

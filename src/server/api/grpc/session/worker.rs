@@ -12,7 +12,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use crate::engine::grant::RequestId;
-use crate::engine::session::{Worker, WorkerWatch};
+use crate::engine::session::WorkerWatch;
 use crate::engine::time::Timestamp;
 use crate::serving::Slots;
 
@@ -54,9 +54,9 @@ impl SessionWorker {
     /// The slots for a request. One with a `lateness` of its own counts as a worker by itself: its
     /// caller may be a blocked thread in a process whose other callers are prompt.
     pub(super) fn slots_for(&self, lateness: Option<Duration>) -> Slots {
-        let Some(lateness) = lateness else { return self.slots.clone() };
-        let lateness = lateness.max(self.watch.worker().lateness());
-        self.slots.of_worker(Arc::new(Worker::late_by(self.slots.new_worker_id(), lateness)))
+        let new_id = || self.slots.new_worker_id();
+        let own = lateness.and_then(|late_by| self.watch.worker().late_caller(late_by, new_id));
+        own.map_or_else(|| self.slots.clone(), |worker| self.slots.of_worker(Arc::new(worker)))
     }
 
     pub(super) const fn slots(&self) -> &Slots {
@@ -72,6 +72,11 @@ impl SessionWorker {
         if self.watch.record_contact(now) {
             self.slots.recall_workers();
         }
+    }
+
+    /// See [`WorkerWatch::record_misses`].
+    pub(super) fn record_misses(&mut self, late_by: Duration) {
+        self.watch.record_misses(self.slots.clock().now(), late_by);
     }
 
     /// Notes a request that has waited before, possibly in a session that has ended in silence.
