@@ -14,6 +14,7 @@ from ._holds.nesting import InnerCall
 from ._ids import IdOptions
 from ._penalty import Penalty
 from ._process import DEFAULT_MAX_WAITING, SessionHandle
+from ._sessions import late_loops
 from ._sessions.slot import SessionSlot
 from ._sessions.tracing import begin_wait, ends_wait
 from ._wire.pending import PendingAcquire
@@ -91,7 +92,7 @@ class AsyncTurnstile(AsyncThrottling):
     async def _acquire(self, pending: PendingAcquire) -> Slot:
         sessions, ids = self._handle.sessions, self._handle.ids
         pending.supersedes = ids.supersede
-        pending.loop = asyncio.get_running_loop()
+        late_loops.begin(pending, asyncio.get_running_loop())
         first = sessions.first
         inner = InnerCall.of(pending, first.cluster, blocks=False)
         pending.is_inner = inner is not None and bool(inner.outers)
@@ -108,7 +109,7 @@ class AsyncTurnstile(AsyncThrottling):
             held = pending.answer.result()
             sessions.learn(pending.connection, held.grant)
             # The grant may have become too old on its way from the session's thread to this task.
-            while not (held.claim() and ends_wait(held.grant, span)):
+            while not (late_loops.claim(pending, held) and ends_wait(held.grant, span)):
                 session.reacquire(pending, held)
                 await completion(pending.answer)
                 held = pending.answer.result()

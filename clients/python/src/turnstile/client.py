@@ -209,7 +209,7 @@ class Turnstile(BlockingThrottling):
 
     def _acquire(self, pending: PendingAcquire) -> Slot:
         sessions, ids = self._handle.sessions, self._handle.ids
-        pending.supersedes = ids.supersede
+        pending.supersedes, pending.will_claim = ids.supersede, True
         first = sessions.first
         inner = InnerCall.of(pending, first.cluster, blocks=True)
         pending.is_inner = inner is not None and bool(inner.outers)

@@ -16,6 +16,7 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from .._base import time
+from .._wire.pending import HeldSlot
 
 _Loop = asyncio.AbstractEventLoop
 
@@ -30,6 +31,9 @@ class Listeners:
         self._called_at: dict[_Loop, float] = {}
         """The loops that have not answered. Each loop removes its own entry."""
         self._roll_call_at = 0.0
+        self._returned: dict[HeldSlot, _Loop] = {}
+        """The slots that were taken back from loops, until their tasks have noticed."""
+        self._returned_counts: Counter[_Loop] = Counter()
 
     def add(self, loop: _Loop | None) -> None:
         """Adds a waiting caller."""
@@ -41,17 +45,40 @@ class Listeners:
         if not self._counts[loop]:
             del self._counts[loop]
 
+    def await_return(self, slot: HeldSlot, loop: _Loop | None) -> None:
+        """Counts a loop as blocked until the task that has lost this slot is back. Otherwise the
+        node would grant later requests of the loop before that of the task is in the queue again.
+        """
+        if loop is not None:
+            self._returned[slot] = loop
+            self._returned_counts[loop] += 1
+
+    def on_back(self, slot: HeldSlot) -> None:
+        """Reverses :meth:`await_return`."""
+        if (loop := self._returned.pop(slot, None)) is not None:
+            self._returned_counts[loop] -= 1
+            if not self._returned_counts[loop]:
+                del self._returned_counts[loop]
+
+    @property
+    def awaits_returns(self) -> bool:
+        """Whether any task has yet to notice that its slot was taken back."""
+        return bool(self._returned)
+
     @property
     def are_all_blocked(self) -> bool:
-        """Whether callers wait, and none of them has answered the last roll call."""
-        return bool(self._called_at and self._counts) and all(
-            loop in self._called_at for loop in self._counts
-        )
+        """Whether callers wait, and none of them could take a grant."""
+        if not (self._counts and (self._called_at or self._returned)):
+            return False
+        return all(it in self._called_at or it in self._returned_counts for it in self._counts)
 
-    def blocked_seconds(self, loop: _Loop | None) -> float:
-        """For how long a loop has not answered."""
-        called_at = None if loop is None else self._called_at.get(loop)
-        return 0 if called_at is None else time.monotonic() - called_at
+    def blocked_seconds(self, loop: _Loop | None) -> float | None:
+        """For how long a loop has not answered. ``None`` if it is not called."""
+        if loop is None:
+            return None
+        if (called_at := self._called_at.get(loop)) is not None:
+            return time.monotonic() - called_at
+        return 0 if loop in self._counts else None
 
     def call_roll(self, now: float, interval: float) -> float:
         """Calls the loops once per ``interval``. Returns when to call again."""

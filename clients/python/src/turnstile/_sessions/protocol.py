@@ -73,7 +73,7 @@ class SessionProtocol:
         self.on_stale_grant: Callable[[Grant], None] = lambda _: None
         """Called when a request is sent again because its grant is too old."""
         self.listeners = Listeners()
-        self._unclaimed = Unclaimed()
+        self._unclaimed = Unclaimed(self.listeners)
         self._nodes = nodes
         """The number of nodes."""
         self._pending: dict[str, PendingAcquire] = {}
@@ -198,7 +198,7 @@ class SessionProtocol:
         if not slot.is_taken_back:
             self._held_ids.discard(slot.request_id)
             self.on_stale_grant(slot.grant)
-        pending.note_miss(slot)
+        self.listeners.on_back(slot)
         if pending.request_id in self._pending:
             pending.fail(Superseded(_SUPERSEDED))
             return
@@ -229,6 +229,8 @@ class SessionProtocol:
         """Returns a slot that was not used, unless the session has taken it back."""
         if slot.claim():
             self._return(slot)
+        else:
+            self.listeners.on_back(slot)
 
     def _return(self, slot: HeldSlot) -> None:
         if self._is_current(slot):
@@ -259,6 +261,7 @@ class SessionProtocol:
         self._crossings.clear()
         self._link, self._is_open, self.has_answered = link, False, False
         self._session_number += 1
+        self._stamped_at = 0.0
         # If there are other nodes, one that has lost its cluster ends the session.
         failover = ("turnstile-failover", "true" if self._nodes > 1 else "false")
         self._stream = link.grpc.open(SERVICE + "Session", failover, (HEARTBEATS_HEADER, "true"))
@@ -435,10 +438,10 @@ class SessionProtocol:
 
     # Messages to the node.
 
-    def _send(self, request: v1.SessionRequest, *, is_acquire: bool = False) -> None:
+    def _send(self, request: v1.SessionRequest, *, needs_stamp: bool = False) -> None:
+        """The node can state the age of a grant only if it has had a timestamp."""
         if self._link is not None:
-            # An acquire needs its timestamp for the age of its grant.
-            if is_acquire or not self.listeners.are_all_blocked:
+            if needs_stamp or not self.listeners.are_all_blocked:
                 now = time.monotonic_ns()
                 request.stamp_nanos = now
                 self._stamped_at = now / NANOS
@@ -448,7 +451,8 @@ class SessionProtocol:
         self, pending: PendingAcquire, with_age: bool, *, is_resend: bool = False
     ) -> None:
         if self._link is not None and self._admission.add(pending, is_resend=is_resend):
-            self._send(self._to_request(pending, with_age), is_acquire=True)
+            needs_stamp = not (is_resend and self.listeners.awaits_returns and self._stamped_at)
+            self._send(self._to_request(pending, with_age), needs_stamp=needs_stamp)
 
     def _send_parked(self, pending: PendingAcquire) -> None:
         pending.asked_at = time.monotonic_ns()
@@ -458,7 +462,7 @@ class SessionProtocol:
         if is_new and not pending.is_try:
             # The node ranks the earlier calls by their arrival. With an age, this one would pass.
             request.acquire.ClearField("waited")
-        self._send(request, is_acquire=True)
+        self._send(request, needs_stamp=True)
 
     def _resend(self, pending: PendingAcquire, late: Grant, *, is_open: bool) -> None:
         """Requests a slot again. ``is_open`` tells whether this session holds the late grant."""
@@ -591,6 +595,7 @@ class SessionProtocol:
     def _handle_grant(self, pending: PendingAcquire, granted: v1.Granted) -> None:
         grant = Grant.of(granted)
         slot = HeldSlot(self._session_number, pending.request_id, grant)
+        slot.received_at = time.monotonic_ns()
         self._remove(pending, slot)
         if pending.is_scoped and not granted.grant.is_scoped:
             self.give_back(slot)
@@ -604,7 +609,7 @@ class SessionProtocol:
         if not pending.answer.succeed(slot):
             self.give_back(slot)
             return
-        self._unclaimed.add(slot, self.listeners.blocked_seconds(pending.loop))
+        self._unclaimed.add(slot, pending)
         if pending.has_chosen_id:
             self._held_ids.add(pending.request_id)
 

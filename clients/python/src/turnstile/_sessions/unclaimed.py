@@ -1,7 +1,7 @@
 """Grants that were handed to their callers, until these have claimed them.
 
-Promises: a grant that its caller has not claimed within the delivery bound is taken back, so that
-its slot can go to another request.
+Promises: a grant that its caller has not claimed soon after the delivery bound is taken back, so
+that its slot can go to another request.
 """
 
 from __future__ import annotations
@@ -12,14 +12,19 @@ from collections.abc import Iterator
 from itertools import count
 
 from .._check import NANOS
-from .._wire.pending import HeldSlot
+from .._wire.pending import HeldSlot, PendingAcquire
+from .listeners import Listeners
+
+_GRACE_SECONDS = 0.2
+"""A caller that is only a little late asks again by itself, and no later request gets its slot."""
 
 
 class Unclaimed:
     """The slots of one session that may still be unclaimed."""
 
-    def __init__(self) -> None:
-        self._heap: list[tuple[float, int, HeldSlot]] = []
+    def __init__(self, listeners: Listeners) -> None:
+        self._listeners = listeners
+        self._heap: list[tuple[float, int, HeldSlot, PendingAcquire]] = []
         self._numbers = count()
 
     def __bool__(self) -> bool:
@@ -31,18 +36,30 @@ class Unclaimed:
         """When to call :meth:`take_back`."""
         return self._heap[0][0] if self._heap else math.inf
 
-    def add(self, slot: HeldSlot, blocked_seconds: float) -> None:
-        """Watches a slot whose caller has been blocked for ``blocked_seconds`` already."""
-        grant = slot.grant
-        if grant.delivery_nanos:
-            since = min(grant.granted_at, slot.received_at - int(blocked_seconds * NANOS))
-            due_at = (since + grant.delivery_nanos) / NANOS
-            heapq.heappush(self._heap, (due_at, next(self._numbers), slot))
+    def add(self, slot: HeldSlot, pending: PendingAcquire) -> None:
+        """Watches a slot that was just handed to its caller."""
+        if pending.will_claim and slot.grant.delivery_nanos:
+            blocked = self._listeners.blocked_seconds(pending.loop) or 0
+            self._push(slot.received_at / NANOS - blocked + _patience(slot), slot, pending)
 
     def take_back(self, now: float) -> Iterator[HeldSlot]:
         """Yields the slots whose time has ended. Their callers can no longer claim them."""
         heap = self._heap
         while heap and (heap[0][2].takers or heap[0][0] <= now):
-            slot = heapq.heappop(heap)[2]
-            if slot.take_back():
+            _, _, slot, pending = heapq.heappop(heap)
+            if slot.takers:
+                continue
+            blocked = self._listeners.blocked_seconds(pending.loop)
+            if blocked is not None and blocked < _patience(slot):
+                # The node does not pass over this loop yet, so a later task would get the slot.
+                self._push(now + max(_patience(slot) - blocked, 0.001), slot, pending)
+            elif slot.take_back():
+                self._listeners.await_return(slot, pending.loop)
                 yield slot
+
+    def _push(self, due_at: float, slot: HeldSlot, pending: PendingAcquire) -> None:
+        heapq.heappush(self._heap, (due_at, next(self._numbers), slot, pending))
+
+
+def _patience(slot: HeldSlot) -> float:
+    return slot.grant.delivery_nanos / NANOS + _GRACE_SECONDS

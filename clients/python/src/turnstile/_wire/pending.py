@@ -58,7 +58,7 @@ class HeldSlot:
     """
     duration: int = UNFINISHED_NANOS
     """An upper bound of the time from ``started_age`` until the call returned, in nanoseconds."""
-    received_at: int = field(default_factory=time.monotonic_ns)
+    received_at: int = 0
     """In nanoseconds of the monotonic clock."""
     takers: list[bool] = field(default_factory=list)
     """For each attempt to take the slot, whether its caller made it. Appending is atomic, so both
@@ -123,10 +123,12 @@ class PendingAcquire:
     """The thread that waits, if Python joins it before the program ends."""
     loop: AbstractEventLoop | None = None
     """The loop of the task that waits. ``None`` if a thread waits."""
+    will_claim: bool = False
+    """Whether the caller uses :meth:`HeldSlot.claim`, so that the session may take its slot back."""
     has_missed_grant: bool = False
-    """Whether the caller has looked at a grant too late."""
+    """Whether the caller has left a grant unclaimed."""
     lateness_nanos: int = 0
-    """How late the caller was for its previous grant, if it has missed at least two."""
+    """How late the caller's loop is known to be for its grants."""
     failures_before: int = 0
     """The protocol's count of failures when this request was added."""
     answer: Answer[HeldSlot] = field(default_factory=Answer)
@@ -212,14 +214,6 @@ class PendingAcquire:
     def fail(self, error: BaseException) -> None:
         """Gives the caller an error, unless it has an answer or has cancelled."""
         self.answer.fail(error)
-
-    def note_miss(self, slot: HeldSlot) -> None:
-        """Notes that the caller has looked at a grant too late. A single miss may be due to a
-        stall, and changes nothing.
-        """
-        if self.has_missed_grant:
-            self.lateness_nanos = time.monotonic_ns() - slot.received_at
-        self.has_missed_grant = True
 
     def waited_nanos(self) -> int:
         """The time since the request began, at all nodes together."""
