@@ -43,7 +43,8 @@ export function isInboxEmpty(): boolean {
 export function enqueue(handle: MessageHandler): void {
   queue.push(handle);
   if (maxStarts > 0) return;
-  maxStarts = 1;
+  // Each further turn of a busy worker would use up a part of the delivery bound.
+  maxStarts = backgroundMs > 0 ? GROWTH_WHEN_BUSY : 1;
   clock.setImmediate(takeTurn);
 }
 
@@ -73,6 +74,8 @@ function takeTurn(): void {
     queue = [];
     next = 0;
     maxStarts = 0;
+    // The program may have become idle, and its next calls must then start one by one.
+    if (backgroundMs > 0) measureBackground(1, backgroundMs, () => undefined);
     return;
   }
   clock.setImmediate(() => {
