@@ -37,7 +37,7 @@ test-clients-binary:
 # The conformance cases and the tests of packages run these examples.
 .PHONY: test-program
 test-program: toolchain
-	$(BUILD_BINARY) --example conformance --example tutorial
+	$(BUILD_BINARY) --example conformance --example late_worker --example tutorial
 
 # Each example links a whole node, so only the long forms build them all.
 .PHONY: test-build

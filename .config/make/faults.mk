@@ -59,6 +59,11 @@ margins: test-program clients/python/.venv/installed typescript-client tests/sdk
 	@cargo test -q $(CARGO_FLAGS) --test surfaces -- --ignored --nocapture --test-threads 3 node::margins:: node::delays::
 	@$(PLATFORM_TESTS) -q -m timed test_urgent_waits.py
 
+.PHONY: late-workers
+late-workers: test-program clients/python/.venv/installed typescript-client ## Measure what workers cost that stall, die or never poll, in three languages, for fifteen minutes
+	@export TURNSTILE_TEST_LONG=1 && $(PLATFORM_TESTS) -q -m timed test_late_workers.py
+	@TURNSTILE_TEST_LONG=1 cargo test -q $(CARGO_FLAGS) --test surfaces -- --nocapture rust_unpolled::timed::
+
 .PHONY: model
 model: toolchain ## Explore every order of events in a small cluster, and show how each rule left out breaks it
 	@$(TEST_OPTIMISED) --test models -- --include-ignored --nocapture --test-threads 1

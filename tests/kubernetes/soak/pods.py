@@ -12,15 +12,23 @@ from typing import NamedTuple
 class Slowness(NamedTuple):
     runs: float
     stalls: float
+    spares_node: bool = False
+    """Whether only the worker stalls, while its node runs on."""
 
 
 CPU_LIMIT = Slowness(runs=0.02, stalls=0.08)
 """The kernel enforces a container's CPU limit in periods of 100 ms."""
 LONG_STALLS = Slowness(runs=1, stalls=2)
+WORKER_STALLS = Slowness(runs=1, stalls=2, spares_node=True)
+SESSION_TIMEOUTS = Slowness(runs=4, stalls=6, spares_node=True)
+"""The node ends the worker's session in each of these stalls."""
+ALL_KINDS = (CPU_LIMIT, LONG_STALLS, WORKER_STALLS, SESSION_TIMEOUTS)
 
 
 def slow_down(pod, slowness, seconds):
-    processes, end = pod.process_ids(), time.monotonic() + seconds
+    worker, node = pod.process_ids()
+    processes = [worker] if slowness.spares_node else [worker, node]
+    end = time.monotonic() + seconds
     while time.monotonic() < end:
         for number, lasts in ((signal.SIGSTOP, slowness.stalls), (signal.SIGCONT, slowness.runs)):
             for process in processes:

@@ -12,7 +12,7 @@ from workload import NAME
 
 from . import vendor
 from .load import Call
-from .pods import CPU_LIMIT, LONG_STALLS, peak_usage, slow_down
+from .pods import ALL_KINDS, peak_usage, slow_down
 from .verdict import SlowSpell, judge_calls, judge_growth, judge_platform
 
 WORKERS = 4
@@ -22,8 +22,8 @@ ROUND_SECONDS = int(os.environ.get("TURNSTILE_TEST_SECONDS") or 600)
 
 def slow_spell(pod):
     began_at = time.monotonic()
-    for slowness in (CPU_LIMIT, LONG_STALLS):
-        slow_down(pod, slowness, ROUND_SECONDS / 10)
+    for slowness in ALL_KINDS:
+        slow_down(pod, slowness, ROUND_SECONDS / 15)
     return SlowSpell(pod.node.process.pid, began_at, time.monotonic())
 
 

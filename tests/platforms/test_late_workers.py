@@ -1,0 +1,113 @@
+"""A late worker costs only its own slots, with default settings and in every language.
+
+Each situation has a connection of its own, and all situations of a run share one cluster.
+"""
+
+import time
+from dataclasses import dataclass
+
+import pytest
+from harness import IS_LONG, MEASUREMENTS, Cluster
+
+from late_workers.arrivals import longest_urgent_wait, passed_by, percent_used, refused
+from late_workers.fleet import PROGRAMS, Fleet, Plan
+
+pytestmark = pytest.mark.timed
+
+RUNS = range(5 if IS_LONG else 1)
+SETTLING_SECONDS = 10
+SECONDS = 60 if IS_LONG else 20
+HEALTHY = ["typescript", "python", "rust"]
+
+
+@dataclass(frozen=True)
+class Late:
+    blocked: float
+    free: float
+    least_used: int = 85
+
+
+# A node ends a session that is silent for 4 s.
+LATE = {"2-of-3": Late(2, 1), "5-of-10": Late(5, 5)}
+if IS_LONG:
+    LATE |= {"slices-of-2": Late(2, 0, least_used=70), "dies": Late(0, 0)}
+
+
+@dataclass
+class Run:
+    fleet: Fleet
+    settled_at: float
+
+    def settled(self, connection):
+        return [it for it in self.fleet.arrivals(connection) if it.at > self.settled_at]
+
+
+@pytest.fixture(scope="module", params=RUNS)
+def run(tmp_path_factory):
+    late = {f"{language}-{kind}": (language, LATE[kind]) for language in PROGRAMS for kind in LATE}
+    with Cluster.start(tmp_path_factory.mktemp("nodes")) as nodes, Fleet(nodes.addresses) as fleet:
+        for language in HEALTHY:
+            fleet.start(language, Plan(language, list(late), urgent=True))
+        for name, (language, kind) in late.items():
+            fleet.start(language, Plan(name, [name], blocked=kind.blocked, free=kind.free))
+        for language in PROGRAMS:
+            for number in range(4):
+                name = f"{language}-slices"
+                fleet.start(language, Plan(f"{name}-{number}", [name], urgent=True, blocked=0.15))
+        fleet.wait_until_calling(HEALTHY)
+        settled_at = time.time() + SETTLING_SECONDS
+        fleet.wait_until_time(settled_at + SECONDS / 2)
+        assert not fleet.ended()
+        for name in late:
+            if name.endswith("dies"):
+                fleet.workers[name].kill()
+        fleet.wait_until_time(settled_at + SECONDS)
+    return Run(fleet, settled_at)
+
+
+@pytest.mark.parametrize("kind", LATE)
+@pytest.mark.parametrize("language", PROGRAMS)
+def test_a_late_worker_is_served_and_costs_only_its_own_slots(run, language, kind):
+    name = f"{language}-{kind}"
+    calls, refusals = run.settled(name), refused(run.fleet.arrivals(name))
+    used, wait = percent_used(calls), longest_urgent_wait(calls)
+    own = sum(call.worker == name for call in calls)
+    MEASUREMENTS.append(
+        f"{name}: {refusals} refused, {used:.0f} % used, urgent calls waited up to {wait:.2f} s, "
+        f"the late worker made {own} of {len(calls)} calls"
+    )
+    assert refusals == 0
+    assert used >= LATE[kind].least_used
+    assert wait <= 1.3
+    assert own >= SECONDS / 6
+
+
+@pytest.mark.parametrize("language", PROGRAMS)
+def test_workers_that_all_compute_in_slices_keep_priority_and_order(run, language):
+    name = f"{language}-slices"
+    calls, refusals = run.settled(name), refused(run.fleet.arrivals(name))
+    used, passed = percent_used(calls), passed_by(calls)
+    MEASUREMENTS.append(f"{name}: {refusals} refused, {used:.0f} % used, passed by {passed:.2f} s")
+    assert refusals == 0
+    assert passed <= 1
+    assert used >= 55
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("_run", RUNS)
+def test_delayed_calls_are_covered_when_nodes_die_and_restart(tmp_path, _run):
+    names = [f"delayed-{number}" for number in range(12)]
+    with Cluster.start(tmp_path) as cluster, Fleet(cluster.addresses) as fleet:
+        for language in HEALTHY:
+            fleet.start(language, Plan(language, names, delay=0.3))
+        fleet.wait_until_calling(HEALTHY)
+        for node in cluster.nodes:
+            fleet.wait_until_time(time.time() + 5)
+            node.kill()
+            cluster.restart(node)
+        fleet.wait_until_time(time.time() + 5)
+        assert not fleet.ended()
+    calls = [fleet.arrivals(name) for name in names]
+    refusals = sum(map(refused, calls))
+    MEASUREMENTS.append(f"three kills: {refusals} of {sum(map(len, calls))} calls refused")
+    assert refusals == 0
