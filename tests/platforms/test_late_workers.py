@@ -101,13 +101,15 @@ def test_delayed_calls_are_covered_when_nodes_die_and_restart(tmp_path, _run):
         for language in HEALTHY:
             fleet.start(language, Plan(language, names, delay=0.3))
         fleet.wait_until_calling(HEALTHY)
+        # Until one call was not delayed, a delay looks like a slow answer.
+        settled_at = time.time() + 4
         for node in cluster.nodes:
             fleet.wait_until_time(time.time() + 5)
             node.kill()
             cluster.restart(node)
         fleet.wait_until_time(time.time() + 5)
         assert not fleet.ended()
-    calls = [fleet.arrivals(name) for name in names]
+    calls = [Run(fleet, settled_at).settled(name) for name in names]
     refusals = sum(map(refused, calls))
     MEASUREMENTS.append(f"three kills: {refusals} of {sum(map(len, calls))} calls refused")
     assert refusals == 0

@@ -21,7 +21,7 @@ use crate::time::{Timestamp, nanos_of};
 pub const SHORTEST_SILENCE: Duration = Duration::from_millis(100);
 
 /// For how long missed grants raise the lateness of their worker.
-const MISSES_COUNT_FOR: Duration = Duration::from_secs(60);
+const MISSES_COUNT_FOR: Duration = Duration::from_secs(20);
 
 /// An event loop usually needs this many turns to notice that it has missed a grant.
 const TURNS_PER_MISS: u32 = 2;
@@ -182,10 +182,10 @@ mod tests {
     }
 
     #[test]
-    fn missed_grants_raise_the_lateness_for_a_minute() {
+    fn missed_grants_raise_the_lateness_for_a_while() {
         let mut watch = WorkerWatch::new(ID);
         watch.record_misses(at(0), ms(300));
-        let found = [59_000, 61_000].map(|millis| {
+        let found = [19_000, 21_000].map(|millis| {
             watch.record_silence(at(millis), Duration::ZERO);
             watch.worker().lateness()
         });

@@ -38,6 +38,9 @@ pub(super) struct Durations {
     /// How many reported calls the period still needs.
     missing_calls: u8,
     has_baseline: bool,
+    /// Whether the connection's earlier durations are lost, as with its previous owner. Its first
+    /// period then has no baseline, because all calls so far may be delayed.
+    has_lost_baseline: bool,
 }
 
 impl Durations {
@@ -50,20 +53,29 @@ impl Durations {
             previous_fastest: CallReport::UNFINISHED.into(),
             missing_calls: FEWEST_CALLS,
             has_baseline: false,
+            has_lost_baseline: false,
         }
+    }
+
+    /// For a connection that has made calls before it was loaded.
+    pub(super) fn continuing() -> Self {
+        Self { has_lost_baseline: true, ..Self::starting(LedgerTime::ZERO) }
     }
 
     /// Notes a charge. A backlog has a charge at least every one and a half windows, so two
     /// windows without a charge are a break.
     pub(super) fn charged(&mut self, Charge { stamp, delivery }: Charge, window: Duration) {
         let two_windows = window.saturating_mul(2);
-        if stamp > self.latest_stamp + two_windows {
+        if self.has_lost_baseline && self.latest_stamp == LedgerTime::ZERO {
+            *self = Self { has_lost_baseline: true, ..Self::starting(stamp) };
+        } else if stamp > self.latest_stamp + two_windows {
             *self = Self::starting(stamp);
         } else if self.missing_calls == 0
             && stamp > self.period_began_at + two_windows.max(SHORTEST_PERIOD)
             && stamp > self.period_began_at + delivery.saturating_mul(BOUNDS_PER_PERIOD)
         {
             self.missing_calls = FEWEST_CALLS;
+            self.has_lost_baseline = false;
             self.previous_fastest = self.fastest;
             (self.fastest, self.period_began_at) = (CallReport::UNFINISHED.into(), stamp);
         }
@@ -91,7 +103,8 @@ impl Durations {
             return duration;
         }
         let fastest = self.fastest.min(self.previous_fastest).get();
-        let baseline = if self.has_baseline { fastest } else { Duration::ZERO };
+        let is_known = self.has_baseline && !self.has_lost_baseline;
+        let baseline = if is_known { fastest } else { Duration::ZERO };
         duration.saturating_sub(baseline).min(LONGEST_STEADY_EXCESS)
     }
 }

@@ -45,7 +45,7 @@ pub(super) struct Reports {
     unsent: Vec<CallsReport>,
     /// When the oldest unsent report has waited long enough.
     due_at: LedgerTime,
-    /// `None` until a charge is tracked.
+    /// `None` until the connection has made a call.
     durations: Option<Durations>,
 }
 
@@ -57,6 +57,12 @@ pub(super) struct NewReports {
 }
 
 impl Reports {
+    /// For a connection whose state in the ledger is `limiter`.
+    pub(super) fn new(limiter: &Limiter) -> Self {
+        let has_made_calls = limiter.empty_at() > LedgerTime::ZERO;
+        Self { durations: has_made_calls.then(Durations::continuing), ..Self::default() }
+    }
+
     /// Begins to track the newest charge.
     pub(super) fn track(&mut self, charge: Charge, cost: Cost, times: GuardTimes) {
         let durations = self.durations.get_or_insert_with(|| Durations::starting(charge.stamp));

@@ -44,11 +44,11 @@ pub(super) struct Supply {
 impl Supply {
     pub(super) fn new(limiter: Limiter) -> Self {
         Self {
+            reports: Reports::new(&limiter),
             mirror: Mirror::new(limiter),
             in_flight: None,
             spares: Spares::default(),
             returns: Returns::default(),
-            reports: Reports::default(),
             slow_share: SlowShare::default(),
             is_lightly_used: true,
         }

@@ -18,6 +18,7 @@ class Arrival(NamedTuple):
 
 
 def refused(arrivals):
+    """The number of calls that arrived when the window was full. These do not count."""
     accepted, count = deque(maxlen=COUNT), 0
     for arrival in arrivals:
         if len(accepted) == COUNT and arrival.at - accepted[0] < 1:

@@ -176,3 +176,12 @@ fn delayed_calls_are_covered_whenever_their_owner_dies() {
         assert_eq!(run.finish().refused(limit(COUNT, 1)), 0, "at {dies_at} ms");
     }
 }
+
+/// The new owner does not know that calls were quick before.
+#[test]
+fn delayed_calls_after_a_failover_are_no_baseline() {
+    let delay = |number: u64| if (80..160).contains(&number) { 300 } else { 1 };
+    let mut run = Run::new(limit(COUNT, 1), (0..200).map(|number| call(number, delay(number), 5)));
+    run.fail_over_at(ms(3_500));
+    assert_eq!(run.finish().refused(limit(COUNT, 1)), 0);
+}
