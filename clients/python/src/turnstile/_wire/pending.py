@@ -124,7 +124,7 @@ class PendingAcquire:
     loop: AbstractEventLoop | None = None
     """The loop of the task that waits. ``None`` if a thread waits."""
     will_claim: bool = False
-    """Whether the caller uses :meth:`HeldSlot.claim`, so that the session may take its slot back."""
+    """Whether the caller uses :meth:`HeldSlot.claim`, so that its slot may be taken back."""
     has_missed_grant: bool = False
     """Whether the caller has left a grant unclaimed."""
     lateness_nanos: int = 0
