@@ -99,9 +99,11 @@ class SessionSlot:
 
     def hand_on(self) -> None:
         """Ends the request, whose call may still start within the delivery bound."""
-        if self._held.started_age is None and self.grant.delivery_nanos:
-            # Without an age, the node assumes that the call has started by now.
-            self._held.started_age = self.grant.delivery_nanos
+        held, grant = self._held, self.grant
+        # Without an age, the node assumes that the call has started by now. The protocol allows no
+        # age above the true one for a hold that is handed on.
+        if held.started_age is None and grant.delivery_nanos and not grant.lease_nanos:
+            held.started_age = grant.delivery_nanos
         self._session.done(self._held)
 
     def postpone(self) -> Callable[[], bool]:
