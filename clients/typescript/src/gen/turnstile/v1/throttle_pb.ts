@@ -439,9 +439,9 @@ export type Acquire = Message<"turnstile.v1.Acquire"> & {
   jobCall: JobCall;
 
   /**
-   * How long the caller took to look at its previous grant, if it has missed at least two grants in
-   * a row. The request then gets a delivery bound that allows for this time. For sessions; former
-   * releases ignore it.
+   * How long the caller takes to look at a grant, if that has made the client give back two of its
+   * grants in a row. The request then gets a delivery bound that allows for this time. For
+   * sessions; former releases ignore it.
    *
    * @generated from field: google.protobuf.Duration lateness = 20;
    */
