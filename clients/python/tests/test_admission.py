@@ -115,3 +115,25 @@ def test_random_calls_stay_within_the_bound_of_a_node_and_all_end(monkeypatch):
     assert protocol.is_idle
     assert not groups
     assert not protocol._admission._groups
+
+
+def test_calls_get_lanes_only_when_places_run_short_and_can_then_be_displaced(monkeypatch):
+    protocol, link = open_session(monkeypatch, 10)
+    bulk = [acquire(protocol, niceness=5) for _ in range(9)]
+    assert not protocol._admission._groups
+    link.take_kinds()
+    urgent = acquire(protocol)
+    poll_after(protocol, 0)
+    assert link.sent[0].cancel.request_id == bulk[-1].request_id
+    assert link.sent[1].acquire.request_id == urgent.request_id
+
+
+def test_a_lower_bound_displaces_the_youngest_calls_that_had_no_lane(monkeypatch):
+    restore_answer_timeout(monkeypatch)
+    protocol, link = connected_protocol()
+    calls = [acquire(protocol) for _ in range(11)]
+    link.take_kinds()
+    protocol.handle(Opened(STREAM, max_requests=10))
+    poll_after(protocol, 0)
+    cancelled = [request.cancel.request_id for request in link.sent]
+    assert cancelled == [calls[10].request_id, calls[9].request_id]

@@ -61,6 +61,10 @@ class Admission:
     def __init__(self, sender: Sender) -> None:
         self._sender = sender
         self._groups: dict[Hashable, LaneGroup] = {}
+        self._unsorted: dict[PendingAcquire, None] = {}
+        """The requests that have a place but no lane. Most sessions never run short of places, and
+        so need no lanes. It is empty while there are any.
+        """
         self._placed: dict[PendingAcquire, Lane] = {}
         self._parked: dict[PendingAcquire, Lane] = {}
         self._asking: dict[PendingAcquire, tuple[Lane, Entry]] = {}
@@ -100,9 +104,13 @@ class Admission:
 
     def add(self, pending: PendingAcquire) -> bool:
         """Places or parks a request. Returns whether to send it now."""
-        lane = self._lane_of(pending)
         pending.number = pending.number or next(_numbers)
-        entry = pending.queued_at, pending.number, pending
+        if not self._groups and self._open < self._places_per_lane:
+            self._unsorted[pending] = None
+            return True
+        self._sort_into_lanes()
+        lane = self._lane_of(pending)
+        entry = _entry_of(pending)
         fits = self._open < self._places and lane.may_place(entry, self._places_per_lane)
         if fits:
             self._place(lane, entry)
@@ -113,13 +121,16 @@ class Admission:
 
     def remove(self, pending: PendingAcquire, held: HeldSlot | None = None) -> None:
         """Removes a request that no longer waits. With ``held``, it stays open."""
-        if (taken := self._take(pending)) is None:
+        if pending in self._unsorted:
+            del self._unsorted[pending]
+        elif (taken := self._take(pending)) is not None:
+            lane, _ = taken
+            if not (lane.placed or lane.parked or lane.asking):
+                self._remove_lane(lane)
+        else:
             return
         if held is not None:
             self._held[held] = None
-        lane, _ = taken
-        if not (lane.placed or lane.parked or lane.asking):
-            self._remove_lane(lane)
 
     def remove_held(self, slot: HeldSlot) -> bool:
         """Removes a held request. Returns whether it was open in this session."""
@@ -144,11 +155,12 @@ class Admission:
 
     def refill(self, now: float) -> None:
         """Sends the messages that the changes so far require."""
+        self._sort_into_lanes()
         self._is_settled = not all(self._step(now) for _ in range(_MAX_STEPS))
 
     @property
     def _open(self) -> int:
-        return len(self._placed) + len(self._held)
+        return len(self._unsorted) + len(self._placed) + len(self._held)
 
     def _step(self, now: float) -> bool:
         """Sends the next message. Returns whether there was one."""
@@ -201,6 +213,11 @@ class Admission:
         self._asking[entry[-1]] = lane, entry
         lane.asking += 1
         self._sender.send_parked(entry[-1], ASK_WAIT_SECONDS if lane.is_plain else None)
+
+    def _sort_into_lanes(self) -> None:
+        for pending in self._unsorted:
+            self._place(self._lane_of(pending), _entry_of(pending))
+        self._unsorted.clear()
 
     def _lane_of(self, pending: PendingAcquire) -> Lane:
         connection, message = pending.connection, pending.message
@@ -281,6 +298,10 @@ class Admission:
             self._misplaced.add(group)
         else:
             self._misplaced.discard(group)
+
+
+def _entry_of(pending: PendingAcquire) -> Entry:
+    return pending.queued_at, pending.number, pending
 
 
 def _first_of(ranking: Ranking[Lane] | None) -> Lane:
