@@ -218,3 +218,12 @@ def test_requests_with_the_same_limits_share_no_other_field() -> None:
     assert PendingAcquire.of(Connection("b", "second", rate_limit=limit)).message == v1.Acquire(
         key=v1.ConnectionKey(platform="b", connection="second"), limits=[to_limit(limit)], cost=1
     )
+
+
+@pytest.mark.parametrize(
+    "options", [{}, {"is_try": True}, {"timeout": 1}, {"max_wait": 0}, {"defer_after": 0}]
+)
+def test_exactly_the_requests_with_a_bounded_wait_get_an_expiry(options: dict[str, Any]) -> None:
+    protocol, _ = connected_protocol()
+    protocol.acquire(PendingAcquire.of(CONNECTION, **options))
+    assert len(protocol._expiries) == len(options)

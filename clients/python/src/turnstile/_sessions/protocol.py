@@ -402,6 +402,8 @@ class SessionProtocol:
         return min(self.listeners.call_roll(now, interval), due_at if due_at > now else math.inf)
 
     def _add_expiry(self, pending: PendingRequest) -> None:
+        if isinstance(pending, PendingAcquire) and not pending.can_expire:
+            return
         self._expiries.add(self._expires_at(pending), pending)
         if self._expiries.needs_rebuild:
             self._rebuild_expiries()

@@ -221,6 +221,16 @@ class PendingAcquire:
         """Whether it has scopes or a fairness key, which former releases ignore."""
         return bool(self.connection.scopes or self.connection.fairness_key)
 
+    @property
+    def can_expire(self) -> bool:
+        """Whether anything bounds its wait."""
+        return (
+            self.is_try
+            or self.timeout_seconds is not None
+            or self.max_wait_seconds is not None
+            or self.defer_after_seconds is not None
+        )
+
     def share_message(self) -> None:
         """Uses one message for all equal requests of a backlog, because each takes 1.5 KB."""
         self.message = _shared_message(self.message.SerializeToString())
