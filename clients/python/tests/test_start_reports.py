@@ -270,3 +270,19 @@ def test_a_postponed_call_keeps_its_grant_until_its_start_is_reported(
     permit = start_call(connected_protocol()[0], report_within=30)
     time.sleep(seconds)
     assert permit._postpone()() == may_start
+
+
+def test_the_start_of_a_call_that_is_ending_is_left_to_its_end() -> None:
+    protocol, link = connected_protocol()
+    pending = PendingAcquire.of(CONNECTION)
+    protocol.acquire(pending)
+    answer(protocol, pending, granted=granted(age=0, report_start=True))
+    link.take_kinds()
+    slot = settled(pending.answer)
+    slot.started_age = MILLISECOND
+    slot.is_ending = True
+    protocol.report_start(slot)
+    assert protocol.is_idle
+    protocol.done(slot)
+    (ended,) = link.sent
+    assert ended.done.started_age.ToNanoseconds() == MILLISECOND

@@ -225,7 +225,7 @@ class SessionProtocol:
 
     def report_start(self, slot: HeldSlot) -> None:
         """Reports the start of a call when it is due: see :meth:`StartReports.add`."""
-        if self._is_current(slot):
+        if not slot.is_ending and self._is_current(slot):
             self._start_reports.add(slot)
 
     def done(self, slot: HeldSlot) -> None:

@@ -180,6 +180,7 @@ class Session:
     def done(self, slot: HeldSlot) -> None:
         """Ends a granted request. The slot stays used."""
         self._post(partial(self._protocol.done, slot))
+        slot.is_ending = True
 
     def give_back(self, slot: HeldSlot) -> None:
         """Returns a slot that was not used."""

@@ -56,6 +56,8 @@ class HeldSlot:
     """Whether the client runs the call, and so reports its duration."""
     is_reported: bool = False
     """Whether ``started_age`` was sent to the node."""
+    is_ending: bool = False
+    """Whether the session has been asked to send ``done``, which also reports the start."""
     report_at: float | None = None
     """Until when the report of the start waits for the call to return, by ``time.monotonic``.
     ``None`` if it does not wait.
