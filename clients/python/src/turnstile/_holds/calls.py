@@ -124,6 +124,8 @@ class HoldCalls:
 
     def poll(self, now: float) -> float:
         """Makes the calls that are due. Returns when to call again."""
+        if not (self._ready or self._retries):
+            return math.inf
         while self._retries and self._retries[0][0] <= now:
             self._ready.append(self._retries.popleft()[1])
         next_at = self._retries[0][0] if self._retries else math.inf

@@ -7,6 +7,7 @@ dropped long before they expire. Must not: read a clock.
 from __future__ import annotations
 
 import heapq
+import math
 from collections.abc import Iterable, Iterator
 from itertools import count
 
@@ -32,9 +33,9 @@ class Expiries:
         return len(self._heap) >= self._rebuild_size
 
     @property
-    def next_at(self) -> float | None:
-        """The earliest expiry time, or ``None`` if the heap is empty."""
-        return self._heap[0][0] if self._heap else None
+    def next_at(self) -> float:
+        """When to call :meth:`pop_expired`."""
+        return self._heap[0][0] if self._heap else math.inf
 
     def add(self, at: float | None, pending: PendingRequest) -> None:
         """Adds a request that expires at this time, or never if it is ``None``."""

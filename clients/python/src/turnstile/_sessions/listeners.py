@@ -27,7 +27,8 @@ class Listeners:
     def __init__(self) -> None:
         self.on_return: Callable[[], None] = lambda: None
         """Called in the thread of a loop that has answered late."""
-        self._counts: Counter[_Loop | None] = Counter()
+        self._counts: dict[_Loop | None, int] = {}
+        """Changes with every call, for which a ``Counter`` is several times slower."""
         self._called_at: dict[_Loop, float] = {}
         """The loops that have not answered. Each loop removes its own entry."""
         self._roll_call_at = 0.0
@@ -37,13 +38,12 @@ class Listeners:
 
     def add(self, loop: _Loop | None) -> None:
         """Adds a waiting caller."""
-        self._counts[loop] += 1
+        self._counts[loop] = self._counts.get(loop, 0) + 1
 
     def remove(self, loop: _Loop | None) -> None:
         """Reverses :meth:`add`."""
-        self._counts[loop] -= 1
-        if not self._counts[loop]:
-            del self._counts[loop]
+        if others := self._counts.pop(loop) - 1:
+            self._counts[loop] = others
 
     def await_return(self, slot: HeldSlot, loop: _Loop | None) -> None:
         """Counts a loop as blocked until the task that has lost this slot is back. Otherwise the

@@ -377,19 +377,20 @@ class SessionProtocol:
         if self._unclaimed:
             for slot in self._unclaimed.take_back(now):
                 self._return(slot)
-        for expired in self._expiries.pop_expired(now):
-            self._expire(expired, now)
-        if now >= self._admission.refill_at:
+        if now >= self._expiries.next_at:
+            for expired in self._expiries.pop_expired(now):
+                self._expire(expired, now)
+        if now >= (refill_at := self._admission.refill_at):
             self._admission.refill(now)
+            refill_at = self._admission.refill_at
         self._ages_at = 0
-        next_at = min(now + 60, self._admission.refill_at, self._unclaimed.next_at)
+        next_at = min(now + 60, refill_at, self._unclaimed.next_at, self._expiries.next_at)
         if self._pending and self._link is not None:
             next_at = min(next_at, self._poll_stamps(now))
         if self._start_reports:
             self._send_start_reports(now)
             next_at = min(next_at, self._start_reports.next_at(now))
-        expires_at = self._expiries.next_at
-        return next_at if expires_at is None else min(next_at, expires_at)
+        return next_at
 
     def _poll_stamps(self, now: float) -> float:
         interval = _MAX_STAMP_INTERVAL_SECONDS

@@ -384,12 +384,13 @@ class Session:
         try:
             for event in self._link.read():
                 self._protocol.handle(event)
-                if self._protocol.has_answered:
+                if self._failed_attempts and self._protocol.has_answered:
                     self._mark_serving(self._link.node)
             # A node that is about to stop still accepts a session, so that alone does not count as
             # serving. But if no request is pending, only pings get answers. So a node also serves
             # if its session is still open after the timeout.
-            if self._protocol.is_open and time.monotonic() >= self._answer_due_at:
+            is_on_trial = self._failed_attempts > 0 and self._protocol.is_open
+            if is_on_trial and time.monotonic() >= self._answer_due_at:
                 self._mark_serving(self._link.node)
         except NodeFailed as error:
             self._disconnect(error)
