@@ -410,18 +410,19 @@ class AsyncThrottling(ABC):
             ticket=ticket,
             has_own_bound=max_wait is not None or defer_after is not None,
         )
+        return Acquiring(self._acquire_permit(connection, create))
 
-        async def acquire() -> AsyncPermit:
-            job = current_job()
-            if job is not None:
-                slot = await job.acquire_async(create, self._acquire)
-                return adopt(AsyncPermit(slot, connection))
-            pending = create()
-            # These arguments would be a tenth of the memory of a waiting call.
-            create.keywords.clear()
-            return AsyncPermit(await self._acquire(pending), connection)
-
-        return Acquiring(acquire())
+    async def _acquire_permit(
+        self, connection: Connection, create: partial[PendingAcquire]
+    ) -> AsyncPermit:
+        job = current_job()
+        if job is not None:
+            slot = await job.acquire_async(create, self._acquire)
+            return adopt(AsyncPermit(slot, connection))
+        pending = create()
+        # Its arguments would be a tenth of the memory of a waiting call.
+        del create
+        return AsyncPermit(await self._acquire(pending), connection)
 
     async def try_acquire(
         self,
