@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import heapq
 import math
+from asyncio import AbstractEventLoop
 from collections.abc import Iterator
 from itertools import count
 
@@ -24,7 +25,8 @@ class Unclaimed:
 
     def __init__(self, listeners: Listeners) -> None:
         self._listeners = listeners
-        self._heap: list[tuple[float, int, HeldSlot, PendingAcquire]] = []
+        self._heap: list[tuple[float, int, HeldSlot, AbstractEventLoop | None]] = []
+        """Has no requests: keeping them alive would make the garbage collector run more often."""
         self._numbers = count()
 
     def __bool__(self) -> bool:
@@ -40,25 +42,25 @@ class Unclaimed:
         """Watches a slot that was just handed to its caller."""
         if pending.will_claim and slot.grant.delivery_nanos:
             blocked = self._listeners.blocked_seconds(pending.loop) or 0
-            self._push(slot.received_at / NANOS - blocked + _patience(slot), slot, pending)
+            self._push(slot.received_at / NANOS - blocked + _patience(slot), slot, pending.loop)
 
     def take_back(self, now: float) -> Iterator[HeldSlot]:
         """Yields the slots whose time has ended. Their callers can no longer claim them."""
         heap = self._heap
         while heap and (heap[0][2].takers or heap[0][0] <= now):
-            _, _, slot, pending = heapq.heappop(heap)
+            _, _, slot, loop = heapq.heappop(heap)
             if slot.takers:
                 continue
-            blocked = self._listeners.blocked_seconds(pending.loop)
+            blocked = self._listeners.blocked_seconds(loop)
             if blocked is not None and blocked < _patience(slot):
                 # The node does not pass over this loop yet, so a later task would get the slot.
-                self._push(now + max(_patience(slot) - blocked, 0.001), slot, pending)
+                self._push(now + max(_patience(slot) - blocked, 0.001), slot, loop)
             elif slot.take_back():
-                self._listeners.await_return(slot, pending.loop)
+                self._listeners.await_return(slot, loop)
                 yield slot
 
-    def _push(self, due_at: float, slot: HeldSlot, pending: PendingAcquire) -> None:
-        heapq.heappush(self._heap, (due_at, next(self._numbers), slot, pending))
+    def _push(self, due_at: float, slot: HeldSlot, loop: AbstractEventLoop | None) -> None:
+        heapq.heappush(self._heap, (due_at, next(self._numbers), slot, loop))
 
 
 def _patience(slot: HeldSlot) -> float:
