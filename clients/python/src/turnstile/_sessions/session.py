@@ -25,6 +25,7 @@ from concurrent.futures import Future
 from contextlib import suppress
 from functools import partial
 from random import randrange
+from typing import TYPE_CHECKING, TypeAlias
 
 from .._base import time
 from .._base.answer import Answer, fail
@@ -48,6 +49,18 @@ from .nested_lookups import NestedLookups
 from .protocol import SessionProtocol
 from .readiness import StallWatch
 from .tracing import WaitSpan
+
+if TYPE_CHECKING:
+    from typing_extensions import TypeVarTuple, Unpack
+
+    _Arguments = TypeVarTuple("_Arguments")
+
+_Refuse: TypeAlias = Callable[[TurnstileError], object]
+
+_Command: TypeAlias = tuple[Callable[..., None], tuple[object, ...], _Refuse | None]
+"""A function, its arguments, and what is called instead after the session has ended. With a
+``partial`` for each, a burst of calls would start the garbage collector.
+"""
 
 _MIN_PAUSE_SECONDS = 0.02
 """The pause between two connection attempts."""
@@ -85,16 +98,13 @@ class Session:
         self._nested = NestedLookups(self._protocol.call)
         self._protocol.on_refusal = self._nested.on_refusal
         self._protocol.on_stale_grant = self._holds.calls.end_unused
-        self._protocol.listeners.on_return = partial(self._post, lambda: None)
+        self._protocol.listeners.on_return = self._announce_commands
         self._interrupts = InterruptWatch(self._protocol.acquire, self._protocol.cancel)
         self._timer_at = math.inf
         """When the thread wakes at the latest."""
         self._stalls = StallWatch(self.nodes, credentials, log)
         self._node_log = NodeLog(log, len(self.nodes))
-        self._commands: deque[
-            tuple[Callable[[], None], Callable[[TurnstileError], object] | None]
-        ] = deque()
-        """Each command, and the function that is called instead after the session has ended."""
+        self._commands: deque[_Command] = deque()
         self._is_woken = False
         self._is_closing = False
         self._is_exiting = False
@@ -131,7 +141,7 @@ class Session:
 
     def move_to(self, address: str) -> None:
         """Continues with this one of its nodes, unless requests are pending."""
-        self._post(partial(self._move_to, address))
+        self._post(self._move_to, address)
 
     def start(self) -> None:
         """Starts the thread."""
@@ -140,90 +150,90 @@ class Session:
     def acquire(self, pending: PendingAcquire) -> None:
         """Requests a slot. ``pending.answer`` gets the slot or the error."""
         receiver = self._protocol if pending.joined_thread is None else self._interrupts
-        self._post(partial(receiver.acquire, pending), pending.answer.fail)
+        self._post(receiver.acquire, pending, refuse=pending.answer.fail)
 
     def reacquire(self, pending: PendingAcquire, slot: HeldSlot) -> None:
         """Requests a slot again, at its former position, because the grant came too late."""
         pending.answer = Answer()
         if pending.joined_thread is not None:
-            self._post(partial(self._interrupts.watch, pending))
-        self._post(partial(self._protocol.reacquire, pending, slot), pending.answer.fail)
+            self._post(self._interrupts.watch, pending)
+        self._post(self._protocol.reacquire, pending, slot, refuse=pending.answer.fail)
 
     def explain(self, span: WaitSpan) -> None:
         """Gets the cause of a wait in the background, if it lasts."""
         if not span.pending.is_try:
-            self._post(partial(self._causes.add, span))
+            self._post(self._causes.add, span)
 
     def watch(self, inner: InnerCall) -> None:
         """Fails a request with :class:`NestedCall` as soon as it can never get a place."""
-        self._post(partial(self._nested.add, inner))
+        self._post(self._nested.add, inner)
 
     def unwatch(self, inner: InnerCall) -> None:
         """Reverses :meth:`watch`."""
-        self._post(partial(self._nested.remove, inner))
+        self._post(self._nested.remove, inner)
 
     def cancel(self, pending: PendingAcquire) -> None:
         """Cancels a request. If it already has a slot, the slot is returned."""
         # After any other error, the request has already left the queue.
         if pending.answer.cancel() or isinstance(pending.answer.error(), NestedCall):
-            self._post(partial(self._protocol.cancel, pending))
+            self._post(self._protocol.cancel, pending)
         elif (slot := pending.answer.peek()) is not None:
             self.give_back(slot)
 
     def report_start(self, slot: HeldSlot) -> None:
         """Reports the start of a call, unless it returns before ``slot.report_at``."""
-        self._commands.append((partial(self._protocol.report_start, slot), None))
+        self._commands.append((self._protocol.report_start, (slot,), None))
         # Usually, the thread's timer ends earlier anyway, so the call saves a wake-up.
         if slot.report_at is None or slot.report_at < self._timer_at:
             self._announce_commands()
 
     def done(self, slot: HeldSlot) -> None:
         """Ends a granted request. The slot stays used."""
-        self._post(partial(self._protocol.done, slot))
+        self._post(self._protocol.done, slot)
         slot.is_ending = True
 
     def give_back(self, slot: HeldSlot) -> None:
         """Returns a slot that was not used."""
-        self._post(partial(self._protocol.give_back, slot))
+        self._post(self._protocol.give_back, slot)
 
     def observe(self, report: v1.SessionRequest) -> None:
         """Reports the response to a call, unless no node is connected."""
-        self._post(partial(self._protocol.observe, report))
+        self._post(self._protocol.observe, report)
 
     def call(self, call: UnaryCall) -> Future[bytes]:
         """Makes a unary call."""
-        self._post(partial(self._protocol.call, call), partial(fail, call.future))
+        self._post(self._protocol.call, call, refuse=partial(fail, call.future))
         return call.future
 
     def keep_hold(self, permit: bytes, lease: Renewed) -> NodeLease:
         """Renews a hold until its lease is finished or lost."""
         kept = NodeLease(permit, lease.seconds, lease.since, self.release_hold)
         kept.barrier, kept.cluster = self.barrier, self.cluster
-        self._post(partial(self._holds.add, kept), lambda error: kept.lose(str(error)))
+        self._post(self._holds.add, kept, refuse=lambda error: kept.lose(str(error)))
         return kept
 
     def release_hold(self, lease: NodeLease, ends_hold: bool) -> None:
         """Stops renewing a hold, and ends it if ``ends_hold`` is set."""
-        self._post(partial(self._holds.release, lease, ends_hold))
+        self._post(self._holds.release, lease, ends_hold)
 
     def barrier(self) -> Answer[None]:
         """Returns an answer that is set when all messages so far are written to the socket. It is
         also set after two seconds, and as soon as no node can be reached.
         """
         opened: Answer[None] = Answer()
-        self._post(partial(self._barriers.add, opened), lambda _: opened.succeed(None))
+        self._post(self._barriers.add, opened, refuse=lambda _: opened.succeed(None))
         return opened
 
     def take_over(self, permit: bytes) -> Future[Renewed]:
         """Renews a hold of another client once."""
         taken: Future[Renewed] = Future()
-        self._post(partial(self._holds.calls.take_over, permit, taken), partial(fail, taken))
+        self._post(self._holds.calls.take_over, permit, taken, refuse=partial(fail, taken))
         return taken
 
     def flush(self) -> Future[None]:
         """Returns a future that is done when the ends of holds have their answers."""
         flushed: Future[None] = Future()
-        self._post(partial(self._holds.calls.flush, flushed), partial(fail, flushed))
+        self._post(self._holds.calls.flush, flushed, refuse=partial(fail, flushed))
         return flushed
 
     def close(self, *, is_exiting: bool = False) -> None:
@@ -264,11 +274,14 @@ class Session:
                 resource.close()
 
     def _post(
-        self, command: Callable[[], None], refuse: Callable[[TurnstileError], object] | None = None
+        self,
+        command: Callable[[Unpack[_Arguments]], None],
+        *arguments: Unpack[_Arguments],
+        refuse: _Refuse | None = None,
     ) -> None:
         # A deque and a flag instead of a lock: finalizers call this, and they can run at any
         # moment, even while the same thread is in this function.
-        self._commands.append((command, refuse))
+        self._commands.append((command, arguments, refuse))
         self._announce_commands()
 
     def _announce_commands(self) -> None:
@@ -399,12 +412,13 @@ class Session:
         # Cleared first, so that a command that arrives now wakes the thread again.
         self._is_woken = False
         for _ in range(len(self._commands)):
-            self._commands.popleft()[0]()
+            command, arguments, _ = self._commands.popleft()
+            command(*arguments)
 
     def _refuse_commands(self, error: TurnstileError) -> None:
         while self._commands:
             try:
-                refuse = self._commands.popleft()[1]
+                _, _, refuse = self._commands.popleft()
             except IndexError:
                 return
             if refuse is not None:
@@ -467,10 +481,10 @@ class Session:
         try:
             connected = connect(node, (attempt - 1) // len(self.nodes), self._credentials)
         except OSError as error:
-            self._post(partial(self._connect_failed, attempt, to_failure(str(error), error)))
+            self._post(self._connect_failed, attempt, to_failure(str(error), error))
         else:
             self._post(
-                partial(self._connected, attempt, node, connected), lambda _: connected.close()
+                self._connected, attempt, node, connected, refuse=lambda _: connected.close()
             )
 
     def _connect_failed(self, attempt: int, failure: NodeFailed) -> None:
