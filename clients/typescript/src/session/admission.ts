@@ -8,6 +8,7 @@
  * Promises: the acquires of a lane leave in their order, and the session stays within the node's
  * bound.
  */
+import { ChurnMap, ChurnSet } from "../base/churn.js";
 import { clock } from "../base/clock.js";
 import { detached } from "../base/context.js";
 import { Lane, type LaneGroup } from "./lane.js";
@@ -56,13 +57,13 @@ function boundsOf(stated = MAX_REQUESTS) {
 
 export class Admission {
   readonly #listener: AdmissionListener;
-  readonly #groups = new Map<string, LaneGroup>();
-  readonly #placed = new Map<PendingAcquire, Lane>();
+  readonly #groups = new ChurnMap<string, LaneGroup>();
+  readonly #placed = new ChurnMap<PendingAcquire, Lane>();
   readonly #parked = new Map<PendingAcquire, Lane>();
   readonly #asking = new Map<PendingAcquire, Lane>();
-  readonly #held = new Set<SessionPermit>();
+  readonly #held = new ChurnSet<SessionPermit>();
   /** The lanes whose keys are outdated. They are updated only while acquires are parked. */
-  readonly #changed = new Set<Lane>();
+  readonly #changed = new ChurnSet<Lane>();
   /** The connections with a parked acquire that ranks before one that has a place. */
   readonly #misplaced = new Set<LaneGroup>();
   #growing = new Ranking<LaneGroup>();
@@ -241,7 +242,7 @@ export class Admission {
     const groupKey = `${platform}\0${connection}`;
     let group = this.#groups.get(groupKey);
     if (group === undefined) {
-      group = { key: groupKey, lanes: new Map(), placed: 0 };
+      group = { key: groupKey, lanes: new ChurnMap(), placed: 0 };
       this.#groups.set(groupKey, group);
     }
     const kind = kindOf(pending);

@@ -1,4 +1,5 @@
 /** The acquires that a node answers in their order, and their claim to a session's places. */
+import { ChurnSet, type ChurnMap } from "../base/churn.js";
 import { Heap } from "./heap.js";
 import { byTurn, type PendingAcquire } from "./pending_acquire.js";
 import type { Key, Ranking } from "./ranking.js";
@@ -11,7 +12,7 @@ const MAX_EXTRA_ENTRIES = 8;
 /** The lanes of one connection. */
 export interface LaneGroup {
   readonly key: string;
-  readonly lanes: Map<string, Lane>;
+  readonly lanes: ChurnMap<string, Lane>;
   placed: number;
   /** Not set until the session has parked an acquire. */
   rankings?: { readonly growing: Ranking<Lane>; readonly shrinking: Ranking<Lane> };
@@ -24,7 +25,7 @@ export class Lane {
   readonly niceness: number;
   /** Whether its acquires need no answer before their turn. */
   readonly isPlain: boolean;
-  readonly placed = new Set<PendingAcquire>();
+  readonly placed = new ChurnSet<PendingAcquire>();
   readonly parked = new Set<PendingAcquire>();
   asking = 0;
   /** Whether its last ask has ended an acquire. */

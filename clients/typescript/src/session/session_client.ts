@@ -7,6 +7,7 @@
  */
 import { randomUUID } from "node:crypto";
 
+import { ChurnMap } from "../base/churn.js";
 import { clock } from "../base/clock.js";
 import type { Identity } from "../credentials.js";
 import { ClosedError, throttleError, upgradeNeeded, type ThrottleError } from "../errors.js";
@@ -76,7 +77,7 @@ export interface SessionContext {
 export class SessionClient implements LinkListener {
   readonly #nodes: NodeList;
   readonly #link: NodeLink;
-  readonly #pending = new Map<string, PendingAcquire>();
+  readonly #pending = new ChurnMap<string, PendingAcquire>();
   readonly #ended = new EndedRequests();
   readonly #unanswered = new UnansweredAttempts();
   readonly #admission = new Admission({

@@ -1,3 +1,4 @@
+import { ChurnMap, ChurnSet } from "../base/churn.js";
 import { clock } from "../base/clock.js";
 import { detached } from "../base/context.js";
 import { ageAt } from "./grant.js";
@@ -31,8 +32,8 @@ interface Unreported {
 export class StartReports {
   readonly #send: (calls: readonly StartedCall[]) => void;
   /** The calls that have started in this turn of the event loop. */
-  readonly #started = new Set<SessionPermit>();
-  readonly #unreported = new Map<SessionPermit, Unreported>();
+  readonly #started = new ChurnSet<SessionPermit>();
+  readonly #unreported = new ChurnMap<SessionPermit, Unreported>();
 
   constructor(send: (calls: readonly StartedCall[]) => void) {
     this.#send = send;
