@@ -24,7 +24,7 @@ const PROBES = 2;
 const GROWTH_WHEN_BUSY = 8;
 
 /** The unhandled messages of all clients, because a process has only one event loop. */
-let queue: MessageHandler[] = [];
+let queue: (MessageHandler | undefined)[] = [];
 /** Index of the next message in the queue. */
 let next = 0;
 /** Maximum number of calls that the current turn starts; 0 if no turn is scheduled. */
@@ -64,6 +64,8 @@ function takeTurn(): void {
   let started = 0;
   while (next < queue.length && started < maxStarts && clock.now() - beganMs < budgetMs()) {
     const handle = queue[next];
+    // Under steady load, the queue is seldom empty, and would keep all handled messages.
+    queue[next] = undefined;
     next += 1;
     const start = handle === undefined ? undefined : asOwnWork(handle);
     if (start === undefined) continue;
