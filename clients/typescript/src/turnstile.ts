@@ -420,7 +420,8 @@ class Wait<T> implements AcquireListener {
   }
 
   #cleanUp(): void {
-    for (const cleanup of this.#cleanups ?? []) cleanup();
+    // V8 may create the array in the old generation, from where it would keep the call in memory.
+    for (const cleanup of this.#cleanups?.splice(0) ?? []) cleanup();
   }
 }
 

@@ -1,12 +1,14 @@
+import { ChurnSet } from "./churn.js";
+
 /**
  * The callbacks of each signal. They share one listener, because Node warns of a leak when a signal
  * has many listeners.
  */
-const callbacks = new WeakMap<AbortSignal, Set<() => void>>();
+const callbacks = new WeakMap<AbortSignal, ChurnSet<() => void>>();
 
 /** Calls `callback` when the signal is aborted. The returned function removes the callback. */
 export function onAbort(signal: AbortSignal, callback: () => void): () => void {
-  const all = callbacks.get(signal) ?? new Set();
+  const all = callbacks.get(signal) ?? new ChurnSet();
   callbacks.set(signal, all);
   if (all.size === 0) signal.addEventListener("abort", runCallbacks);
   all.add(callback);
