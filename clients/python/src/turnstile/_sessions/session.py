@@ -98,10 +98,9 @@ class Session:
         self._nested = NestedLookups(self._protocol.call)
         self._protocol.on_refusal = self._nested.on_refusal
         self._protocol.on_stale_grant = self._holds.calls.end_unused
-        self._protocol.listeners.on_return = self._announce_commands
+        self._protocol.listeners.on_return = partial(self._post, lambda: None)
         self._interrupts = InterruptWatch(self._protocol.acquire, self._protocol.cancel)
         self._timer_at = math.inf
-        """When the thread wakes at the latest."""
         self._stalls = StallWatch(self.nodes, credentials, log)
         self._node_log = NodeLog(log, len(self.nodes))
         self._commands: deque[_Command] = deque()
@@ -182,10 +181,11 @@ class Session:
 
     def report_start(self, slot: HeldSlot) -> None:
         """Reports the start of a call, unless it returns before ``slot.report_at``."""
-        self._commands.append((self._protocol.report_start, (slot,), None))
-        # Usually, the thread's timer ends earlier anyway, so the call saves a wake-up.
-        if slot.report_at is None or slot.report_at < self._timer_at:
-            self._announce_commands()
+        if (slot.report_at or 0) > time.monotonic() + ANSWER_TIMEOUT_SECONDS:
+            # The thread wakes earlier anyway to check its node, so the call saves a system call.
+            self._commands.append((self._protocol.report_start, (slot,), None))
+        else:
+            self._post(self._protocol.report_start, slot)
 
     def done(self, slot: HeldSlot) -> None:
         """Ends a granted request. The slot stays used."""
@@ -282,9 +282,6 @@ class Session:
         # A deque and a flag instead of a lock: finalizers call this, and they can run at any
         # moment, even while the same thread is in this function.
         self._commands.append((command, arguments, refuse))
-        self._announce_commands()
-
-    def _announce_commands(self) -> None:
         if self._error is not None:
             self._refuse_commands(self._error)
         elif not self._is_woken:
@@ -370,8 +367,7 @@ class Session:
         if self._barriers:
             next_at = min(next_at, self._poll_barriers(now))
         self._timer_at = next_at
-        # A command that has arrived during this round may rely on the previous timer.
-        self._wait_for_events(0 if self._commands else max(next_at - time.monotonic(), 0))
+        self._wait_for_events(max(next_at - time.monotonic(), 0))
 
     def _poll_barriers(self, now: float) -> float:
         # The first failure may be that of the network connection, and not of its node.
