@@ -263,8 +263,10 @@ impl Succession {
     }
 
     fn is_hand_over_aborted<A: Ord>(&self, view: &PeerView<'_, A>) -> bool {
-        let hand_over = self.hand_over.as_ref();
-        hand_over.is_some_and(|hand_over| hand_over.is_aborted(view, self.worked_at, self.expect))
+        let is_aborted =
+            |hand_over: &HandOver| hand_over.is_aborted(view, self.worked_at, self.expect);
+        // A cluster with a quorum is only slow, and a voter that left now could end that quorum.
+        self.hand_over.as_ref().is_some_and(is_aborted) && !self.voter_sets.has_quorum(view)
     }
 
     fn obstacle<A: Ord>(&self, view: &PeerView<'_, A>, down_for: Duration) -> Option<Obstacle> {

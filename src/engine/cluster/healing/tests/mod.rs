@@ -381,6 +381,25 @@ fn a_new_node_that_does_not_heal_starts_anew_if_the_hand_over_to_it_breaks_off()
     }
 }
 
+/// Overloaded voters may elect no leader for a while, also in a young cluster that a node has left.
+#[test]
+fn a_node_keeps_its_log_while_a_majority_of_the_voters_answers() {
+    let history: History<'_> = &[(1, "ohh"), (1, "ohe"), (60, "onn")];
+    // the voters -> the last step
+    for (voters, expected) in
+        [([0, 1, 2], Step::Wait(Obstacle::HealingOff)), ([0, 3, 4], Step::StartAsNewNode)]
+    {
+        let mut succession = succession(Origin::New);
+        succession.on_serving();
+        succession.set_voter_sets(VoterSets(vec![voters.map(NodeId::new).into()]));
+        let mut steps = changes(0, history, |mut view| {
+            view.own.healing.heals = false;
+            next(&mut succession, view)
+        });
+        assert_eq!(steps.pop().unwrap().1, expected, "{voters:?}");
+    }
+}
+
 #[test]
 fn an_empty_cluster_is_on_probation_until_it_has_waited_like_a_successor() {
     let founder = RaftStatus { needs_probation: true, ..FOUNDER };
