@@ -185,22 +185,36 @@ impl ProposerTask {
         {
             std::future::pending::<()>().await;
         }
-        let is_first_ring = self.ledger.ring().borrow().epoch() == Epoch::default()
-            && self.ownership.is_opened.is_none();
-        if is_first_ring {
-            events::info!(
-                "the cluster is new and starts empty: it has no charges, and no limits, pauses, \
-                 upstreams or allocations but those of the settings file; `turnstile import` \
-                 restores an export"
-            );
+        // Only the leader's ledger tells whether the cluster is new, because a node that has
+        // restarted has not applied its log yet.
+        if self.ownership.is_opened.is_none() && !self.batches.has_seen_ring() {
+            let outcome = self.commit(self.batches.ask_for_epoch()).await?;
+            if outcome != (CommandOutcome::Outdated { epoch: Epoch::default() }) {
+                return Ok(outcome);
+            }
+            self.open_new_cluster().await?;
         }
-        if is_first_ring && !self.ownership.cold_start_hold.is_zero() {
-            // Each of the first members starts the cold-start wait before any node can own a
-            // connection.
-            begin_cold_start_wait(&self.submitter, self.ownership.cold_start_hold).await?;
+        self.commit(self.batches.join()).await
+    }
+
+    /// Begins the cold-start wait. Each of the first members does so before it joins, so the wait
+    /// has begun before any node can own a connection.
+    async fn open_new_cluster(&self) -> Result<(), StopReason> {
+        events::info!(
+            "the cluster is new and starts empty: it has no charges, and no limits, pauses, \
+             upstreams or allocations but those of the settings file; `turnstile import` \
+             restores an export"
+        );
+        if self.ownership.cold_start_hold.is_zero() {
+            return Ok(());
         }
+        begin_cold_start_wait(&self.submitter, self.ownership.cold_start_hold).await
+    }
+
+    /// Submits a command until a leader answers.
+    async fn commit(&self, command: Command) -> Result<CommandOutcome, StopReason> {
         loop {
-            match submit(&self.submitter, self.batches.join()).await? {
+            match submit(&self.submitter, command.clone()).await? {
                 Some(outcome) => return Ok(outcome),
                 None => clock::sleep(RETRY_AFTER).await,
             }

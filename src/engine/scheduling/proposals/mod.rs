@@ -19,7 +19,7 @@ use crate::accounting::ledger::{
 };
 use crate::base::fault::Fault;
 use crate::base::time::Timestamp;
-use crate::model::grant::{Epoch, Incarnation, ShardCount};
+use crate::model::grant::{Epoch, Incarnation, LogIndex, ShardCount};
 use crate::model::ring::Ring;
 use crate::scheduling::shard::ProposalResult;
 
@@ -199,6 +199,19 @@ impl<I> Batches<I> {
     #[must_use]
     pub const fn join(&self) -> Command {
         Command::Join { incarnation: self.member, shards: self.shards, seen: self.seen }
+    }
+
+    /// Whether a ledger has refused a join because that ledger has had members.
+    #[must_use]
+    pub fn has_seen_ring(&self) -> bool {
+        self.seen != Epoch::default()
+    }
+
+    /// A join that names no real ring. Every ledger refuses that join, and states its own epoch.
+    #[must_use]
+    pub const fn ask_for_epoch(&self) -> Command {
+        let seen = Epoch(LogIndex(u64::MAX));
+        Command::Join { incarnation: self.member, shards: self.shards, seen }
     }
 
     /// The command with the oldest batch that is not submitted yet.
