@@ -142,6 +142,9 @@ pub(super) enum Step {
 pub(super) struct SessionAdmission {
     bounds: Bounds,
     calls: HashMap<RequestId, Call, RandomState>,
+    /// Whether the fields below describe the calls. They are empty while there are too few calls
+    /// to fill a lane, which saves the usual call their upkeep.
+    is_indexed: bool,
     lanes: HashMap<LaneId, Lane, RandomState>,
     connections: HashMap<ConnectionId, Connection, RandomState>,
     held: BTreeMap<Rank, RequestId>,
@@ -165,9 +168,14 @@ impl SessionAdmission {
     pub(super) fn new(max_requests: Option<usize>) -> Self {
         let usable = MIN_SESSION_REQUESTS..MAX_SESSION_REQUESTS;
         let max = max_requests.filter(|max| usable.contains(max));
+        Self::without_index(Bounds::of(max.unwrap_or(MAX_SESSION_REQUESTS)), HashMap::default())
+    }
+
+    fn without_index(bounds: Bounds, calls: HashMap<RequestId, Call, RandomState>) -> Self {
         Self {
-            bounds: Bounds::of(max.unwrap_or(MAX_SESSION_REQUESTS)),
-            calls: HashMap::default(),
+            bounds,
+            calls,
+            is_indexed: false,
             lanes: HashMap::default(),
             connections: HashMap::default(),
             held: BTreeMap::new(),
@@ -202,12 +210,31 @@ impl SessionAdmission {
 
     fn add(&mut self, id: RequestId, lane: LaneId, rank: Rank) -> bool {
         self.remove(id);
+        self.update_index();
         let is_next = |lane: &Lane| lane.may_admit(rank, self.bounds.lane_capacity);
         let fits = self.open() < self.bounds.capacity && self.lanes.get(&lane).is_none_or(is_next);
         let call = Call { lane, rank, stage: if fits { Stage::Admitted } else { Stage::Parked } };
         self.calls.insert(id, call);
         self.count(id, call, None, Some(call.stage));
         fits
+    }
+
+    /// Builds the index before a call may have to be parked, and drops the index when half as many
+    /// calls are left. The gap between the two sizes spreads the cost of building over many calls.
+    fn update_index(&mut self) {
+        let lane_capacity = self.bounds.lane_capacity;
+        if !self.is_indexed && self.calls.len() >= lane_capacity {
+            self.is_indexed = true;
+            let calls: Vec<_> = self.calls.iter().map(|(id, call)| (*id, *call)).collect();
+            for (id, call) in calls {
+                self.count(id, call, None, Some(call.stage));
+            }
+        } else if self.is_indexed
+            && self.calls.len() < lane_capacity / 2
+            && self.parked + self.asking == 0
+        {
+            *self = Self::without_index(self.bounds, std::mem::take(&mut self.calls));
+        }
     }
 
     pub(super) fn is_held(&self, id: RequestId) -> bool {
@@ -319,6 +346,9 @@ impl SessionAdmission {
 
     /// Counts a call that goes from one stage to another.
     fn count(&mut self, id: RequestId, call: Call, from: Option<Stage>, to: Option<Stage>) {
+        if !self.is_indexed {
+            return;
+        }
         if let Some(Stage::Held(_)) = from {
             self.held.remove(&call.rank);
         }

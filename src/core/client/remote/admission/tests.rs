@@ -52,6 +52,32 @@ fn the_places_go_to_the_best_calls_and_the_bound_holds() {
     }
 }
 
+#[test]
+fn few_calls_need_no_index_and_count_when_a_backlog_comes() {
+    let mut admission = SessionAdmission::new(Some(MAX));
+    let lane = LaneId { connection: 0, niceness: Niceness::URGENT, scoping: 0, kind: Kind::Plain };
+    let id = |number: u64| RequestId::new(number.into());
+    let add = |admission: &mut SessionAdmission, number| {
+        admission.add(id(number), lane, Rank { queued_at: Timestamp::ZERO, number })
+    };
+    for _backlog in 0..2 {
+        for number in 0..10 {
+            assert!(add(&mut admission, number));
+            admission.set_stage(id(number), Stage::Held(Detached::default()));
+        }
+        assert!(!admission.is_indexed && admission.held.is_empty());
+
+        let admitted = (10..100).filter(|number| add(&mut admission, *number)).count();
+        assert_eq!(10 + admitted, admission.bounds.capacity);
+        assert_eq!(admission.next_step(Timestamp::ZERO), None);
+        admission.remove(id(0));
+        assert_eq!(admission.next_step(Timestamp::ZERO), Some(Step::Send(39)));
+        for number in 1..100 {
+            admission.remove(id(number));
+        }
+    }
+}
+
 fn assert_settled(admission: &SessionAdmission) {
     let placed_at = |id: &LaneId| admission.connections[&id.connection].admitted;
     let lanes: BTreeMap<_, _> = admission.lanes.iter().map(|(id, lane)| (*id, lane)).collect();

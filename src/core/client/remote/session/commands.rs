@@ -14,13 +14,8 @@ use crate::wire::v1::session_request::Message;
 const MAX_COMMANDS_AT_ONCE: usize = 256;
 
 impl SessionClient {
-    /// Handles a command and the commands that follow closely, so that they share one write.
-    pub(super) async fn on_commands(&mut self, first: Command) {
-        // Callers that were granted together also send their next requests together, so yield to
-        // collect these requests. A single caller has no other callers to wait for.
-        if !self.waiting.is_empty() || self.commands.len() > 1 {
-            tokio::task::yield_now().await;
-        }
+    /// Handles a command and those that are queued behind it, so that they share one write.
+    pub(super) fn on_commands(&mut self, first: Command) {
         self.on_command(first);
         for _ in 1..MAX_COMMANDS_AT_ONCE {
             let Ok(command) = self.commands.try_recv() else { break };

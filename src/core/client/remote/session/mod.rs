@@ -201,7 +201,7 @@ impl SessionClient {
             tokio::select! {
                 // Cancel-safe: a command is received or stays in the channel.
                 command = self.commands.recv() => match command {
-                    Some(first) => self.on_commands(first).await,
+                    Some(first) => self.on_commands(first),
                     None => {
                         self.finish(responses).await;
                         return Ok(());
