@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use crate::accounting::limiter::{CallsReport, GuardTimes, Returned};
-use crate::base::time::nanos_of;
+use crate::base::time::{Nanos, nanos_of};
 use crate::model::cost::Cost;
 use crate::model::grant::{CallReport, Charge, GrantNumber};
 use crate::model::scope::{ScopeName, Scoping};
@@ -14,6 +14,10 @@ use crate::model::scope::{ScopeName, Scoping};
 const STEPS_PER_WINDOW: u32 = 1024;
 const SHORTEST_STEP: Duration = Duration::from_millis(1);
 const LONGEST_STEP: Duration = Duration::from_millis(10);
+
+/// The calls of prefetched slots start one by one, so fine steps would give each call a report of
+/// its own. Their limits are at most half used, and can afford this few steps for a whole charge.
+const STEPS_PER_PREFETCH: u32 = 2;
 
 /// A grant without a report.
 #[derive(Debug)]
@@ -27,6 +31,8 @@ pub(super) struct AwaitedCall {
 pub(super) struct PendingCharge {
     pub charge: Charge,
     pub times: GuardTimes,
+    /// For how long the slots may be kept as prefetched slots. Zero if they were not prefetched.
+    kept_for: Nanos,
     /// Sorted by number.
     awaited: VecDeque<AwaitedCall>,
     /// The cost of the awaited calls, and of the slots that may still be granted.
@@ -48,10 +54,11 @@ pub(super) struct PendingCharge {
 }
 
 impl PendingCharge {
-    pub(super) const fn new(charge: Charge, cost: Cost, times: GuardTimes) -> Self {
+    pub(super) fn new(charge: Charge, cost: Cost, times: GuardTimes, kept_for: Duration) -> Self {
         Self {
             charge,
             times,
+            kept_for: kept_for.into(),
             awaited: VecDeque::new(),
             unreported: cost,
             unreported_in_scopes: BTreeMap::new(),
@@ -101,26 +108,17 @@ impl PendingCharge {
     /// Adds the report of a call, which may have been delayed by `excess`.
     #[inline]
     pub(super) fn record(&mut self, CallReport { age, duration }: CallReport, excess: Duration) {
-        self.latest = self.raised(self.latest, age);
+        let fine_step = (self.times.window / STEPS_PER_WINDOW).clamp(SHORTEST_STEP, LONGEST_STEP);
+        let step = fine_step.max(self.kept_for.get() / STEPS_PER_PREFETCH);
+        self.latest = Some(raised(self.latest, age, step));
         match duration {
             Some(duration) => {
-                self.returned_by = self.raised(self.returned_by, age.saturating_add(duration));
+                let returned_at = age.saturating_add(duration);
+                self.returned_by = Some(raised(self.returned_by, returned_at, step));
             }
             None => self.lacks_duration = true,
         }
-        self.excess = self.raised(Some(self.excess), excess).unwrap_or_default();
-    }
-
-    /// The maximum of `highest` and `time`. The first time is exact, and later increases are
-    /// rounded up to a step.
-    #[inline]
-    fn raised(&self, highest: Option<Duration>, time: Duration) -> Option<Duration> {
-        if highest.is_none_or(|highest| time <= highest) {
-            return highest.or(Some(time));
-        }
-        let step = (self.times.window / STEPS_PER_WINDOW).clamp(SHORTEST_STEP, LONGEST_STEP);
-        let rounded = nanos_of(time).checked_next_multiple_of(nanos_of(step));
-        Some(rounded.map_or(time, Duration::from_nanos))
+        self.excess = raised(Some(self.excess), excess, fine_step);
     }
 
     #[inline]
@@ -145,5 +143,19 @@ impl PendingCharge {
     pub(super) fn report_in(&self, scope: &ScopeName) -> Option<CallsReport> {
         let unreported = *self.unreported_in_scopes.get(scope)?;
         Some(CallsReport { unreported, ..self.report() })
+    }
+}
+
+/// The maximum of `highest` and `time`. The first time is exact, and later increases are rounded up
+/// to a step.
+#[inline]
+fn raised(highest: Option<Duration>, time: Duration, step: Duration) -> Duration {
+    match highest {
+        None => time,
+        Some(highest) if time <= highest => highest,
+        Some(_) => {
+            let rounded = nanos_of(time).checked_next_multiple_of(nanos_of(step));
+            rounded.map_or(time, Duration::from_nanos)
+        }
     }
 }

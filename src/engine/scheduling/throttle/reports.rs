@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use super::durations::Durations;
 use super::pending_charge::PendingCharge;
-use crate::accounting::limiter::{CallsReport, GuardTimes, Limiter, MAX_RUNS};
+use crate::accounting::limiter::{CallsReport, Limiter, MAX_RUNS};
 use crate::base::fault::Fault;
 use crate::base::growth::reserve_one;
 use crate::base::time::LedgerTime;
@@ -64,7 +64,8 @@ impl Reports {
     }
 
     /// Begins to track the newest charge.
-    pub(super) fn track(&mut self, charge: Charge, cost: Cost, times: GuardTimes) {
+    pub(super) fn track(&mut self, pending: PendingCharge) {
+        let PendingCharge { charge, times, .. } = pending;
         let durations = self.durations.get_or_insert_with(|| Durations::starting(charge.stamp));
         durations.charged(charge, times.window);
         // A limiter's window distinguishes no more than this number of charges.
@@ -75,7 +76,7 @@ impl Reports {
             self.pending.pop_front();
         }
         reserve_one(&mut self.pending);
-        self.pending.push_back(PendingCharge::new(charge, cost, times));
+        self.pending.push_back(pending);
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -229,6 +230,7 @@ fn is_lost(pending: &PendingCharge, now: LedgerTime) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::accounting::limiter::GuardTimes;
     use crate::model::grant::Sequence;
     use crate::model::rate::RateLimit;
     use crate::scheduling::throttle::pending_charge::AwaitedCall;
@@ -240,7 +242,8 @@ mod tests {
         let mut sequence = Sequence::default();
         let numbers = [(); 4].map(|()| sequence.next_grant());
         let mut reports = Reports::default();
-        reports.track(charge, Cost::of(4), GuardTimes::of(&RateLimit::new(4, ms(1_000)).unwrap()));
+        let times = GuardTimes::of(&RateLimit::new(4, ms(1_000)).unwrap());
+        reports.track(PendingCharge::new(charge, Cost::of(4), times, Duration::ZERO));
         for number in numbers {
             let call = AwaitedCall { number, cost: Cost::ONE, scoping: None };
             reports.pending_mut(charge).unwrap().add_call(call);
@@ -262,5 +265,27 @@ mod tests {
         assert!(reports.is_empty());
         reports.send_again(proposed);
         assert_eq!(Vec::from_iter(reports.take_unsent().iter().map(summary)), [(7, 1), (61, 0)]);
+    }
+
+    #[test]
+    fn the_calls_of_prefetched_slots_share_few_reports() {
+        let ms = Duration::from_millis;
+        let charge = Charge { stamp: LedgerTime::from_nanos(1), delivery: ms(600) };
+        let times = GuardTimes::of(&RateLimit::new(10_000, ms(1_000)).unwrap());
+        let mut sequence = Sequence::default();
+        let mut reports = Reports::default();
+        reports.track(PendingCharge::new(charge, Cost::of(100), times, ms(500)));
+        for call in 0..100 {
+            let number = sequence.next_grant();
+            let awaited = AwaitedCall { number, cost: Cost::ONE, scoping: None };
+            reports.pending_mut(charge).unwrap().add_call(awaited);
+            let age = ms(2 + 4 * call);
+            let report = Some(CallReport::started_at(age));
+            let new = reports.slot_ended(charge.stamp + age, charge, number, report).unwrap();
+            assert!(new.connection.age >= age, "no call counts from before its start");
+        }
+        let summary = |report: &CallsReport| (report.age.as_millis(), report.unreported.units);
+        let proposed = Vec::from_iter(reports.take_unsent().iter().map(summary));
+        assert_eq!(proposed, [(2, 99), (250, 38), (500, 0)]);
     }
 }

@@ -263,7 +263,9 @@ impl SlotSupply {
         self.is_lightly_used = self.mirror.is_lightly_used(now.ledger);
         let all = self.limiter().guard_times().into_iter().chain(of_scopes);
         if let Some(times) = all.reduce(GuardTimes::and) {
-            self.reports.track(slots.charge, slots.cost, times);
+            let kept_until = slots.prefetched_until.unwrap_or(now.local);
+            let kept_for = kept_until.saturating_since(now.local);
+            self.reports.track(PendingCharge::new(slots.charge, slots.cost, times, kept_for));
         }
     }
 
