@@ -213,6 +213,10 @@ pub struct NodeConfig {
     /// How long a client that shares a limit may be silent before others get its part. The default
     /// is 30 s. Clients send a heartbeat in a third of this time.
     pub client_timeout: Duration,
+    /// While this node leads and log entries are frequent, it writes only one entry in this time.
+    /// Calls then share entries, which saves CPU time on all replicas, but wait up to this much
+    /// longer. The default is zero, and a value above 25 ms counts as 25 ms.
+    pub commit_interval: Duration,
     /// The cluster to join. `None`, the default, starts a node without peers.
     pub cluster: Option<ClusterConfig>,
     /// How long at most a new cluster, or a node without peers and without a log, holds each
@@ -326,6 +330,7 @@ impl NodeConfig {
             max_keys: DEFAULT_MAX_KEYS,
             client_timeout: Duration::from_secs(30),
             max_in_flight: DEFAULT_MAX_IN_FLIGHT,
+            commit_interval: Duration::ZERO,
             cluster: None,
             cold_start_hold: None,
             kubernetes_account: DEFAULT_ACCOUNT.into(),

@@ -2,7 +2,7 @@
 //! one log entry.
 //!
 //! ```text
-//! commands ──► queued while an entry is written ──► stamped ──► openraft ──► answers
+//! commands ──► queued while an entry is written or paced ──► stamped ──► openraft ──► answers
 //! ```
 //!
 //! Promises: stamps increase in log order. A command is answered after its entry was committed and
@@ -35,6 +35,7 @@ use crate::engine::accounting::ledger::{
 };
 use crate::engine::base::time::LedgerTime;
 use crate::engine::model::grant::NodeId;
+use crate::engine::scheduling::proposals::CommitPacer;
 use crate::stop_reason::StopReason;
 
 /// The maximum number of commands in one log entry. Each command may be a batch of proposals.
@@ -89,9 +90,12 @@ impl std::fmt::Debug for Submission {
 
 impl Committer {
     /// Creates a committer and its task. The task ends when all handles are dropped.
-    pub(super) fn new(consensus: &Consensus) -> (Self, impl Future<Output = ()> + Send + use<>) {
+    pub(super) fn new(
+        consensus: &Consensus,
+        pacer: CommitPacer,
+    ) -> (Self, impl Future<Output = ()> + Send + use<>) {
         let (submissions, inbox) = mpsc::channel(QUEUE_LENGTH);
-        (Self { submissions }, Writer::new(consensus).run(inbox))
+        (Self { submissions }, Writer::new(consensus).run(inbox, pacer))
     }
 
     /// Commits a command and returns its answer after it was applied.
@@ -145,9 +149,14 @@ impl Writer {
         }
     }
 
-    async fn run(mut self, mut inbox: mpsc::Receiver<Submission>) {
+    async fn run(mut self, mut inbox: mpsc::Receiver<Submission>, mut pacer: CommitPacer) {
         let mut gathered = Vec::with_capacity(MAX_COMMANDS_PER_ENTRY);
         while inbox.recv_many(&mut gathered, MAX_COMMANDS_PER_ENTRY).await > 0 {
+            if let Some(until) = pacer.wait_until(self.clock.now()) {
+                self.clock.sleep_until(until).await;
+                let arrived = std::iter::from_fn(|| inbox.try_recv().ok());
+                gathered.extend(arrived.take(MAX_COMMANDS_PER_ENTRY - gathered.len()));
+            }
             let (commands, replies): (Vec<_>, Vec<_>) =
                 gathered.drain(..).map(|submission| (submission.command, submission.reply)).unzip();
             match self.write(commands).await {

@@ -107,6 +107,7 @@ use crate::clock::{self, Clock};
 use crate::engine::accounting::ledger::{Command, UnknownLevel};
 use crate::engine::cluster::founding::Founding;
 use crate::engine::model::grant::{ClusterId, NodeId};
+use crate::engine::scheduling::proposals::CommitPacer;
 use crate::events;
 use crate::stop_reason::StopReason;
 use crate::wire::codec::CodecError;
@@ -327,8 +328,11 @@ impl Consensus {
     }
 
     /// A handle that submits commands to the leader, and the committer's task behind it.
-    pub(crate) fn submitter(&self) -> (Submitter, impl Future<Output = ()> + Send + 'static) {
-        let (committer, commits) = Committer::new(self);
+    pub(crate) fn submitter(
+        &self,
+        commit_interval: Duration,
+    ) -> (Submitter, impl Future<Output = ()> + Send + 'static) {
+        let (committer, commits) = Committer::new(self, CommitPacer::new(commit_interval));
         (
             Submitter::new(
                 self.node,

@@ -29,7 +29,7 @@ pub(super) async fn start(directory: &std::path::Path) -> Running {
     let consensus =
         Consensus::start(opened, Arc::new(transport::NoTransport), clock).await.unwrap();
     consensus.found_single_node().await.unwrap();
-    let (submitter, commits) = consensus.submitter();
+    let (submitter, commits) = consensus.submitter(Duration::ZERO);
     let commits = tokio::spawn(commits);
     let incarnation =
         Incarnation { node: consensus.node(), run: NonZeroU64::new(rand::random()).unwrap() };
@@ -339,7 +339,7 @@ async fn commit_at_a_distance(at_first: Duration) {
         }
     });
     let leader = leader.await.expect("a leader is elected");
-    let (submitter, commits) = leader.submitter();
+    let (submitter, commits) = leader.submitter(Duration::ZERO);
     let commits = tokio::spawn(commits);
     let term = leader.raft_status().term;
     for delay in [at_first; 4].into_iter().chain([DISTANT; 6]) {

@@ -108,7 +108,7 @@ impl Run {
             None => Arc::new(NoTransport),
         };
         let consensus = Arc::new(Consensus::start(opened, transport, clock).await?);
-        let (submitter, commits) = consensus.submitter();
+        let (submitter, commits) = consensus.submitter(config.commit_interval);
         let parts = peers.as_ref().map(Peers::parts);
         let checkpoint = continuity.checkpoint_health();
         let examiner =

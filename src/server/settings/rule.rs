@@ -14,6 +14,7 @@ use crate::api::{AllowedOrigins, FaultInjection};
 use crate::checkpoint::CheckpointPlace;
 use crate::discovery::host_and_port;
 use crate::engine::model::grant::NodeId;
+use crate::engine::scheduling::proposals::MAX_COMMIT_INTERVAL;
 use crate::gateway::{InvalidProxyUrl, ProxyUrl, normalize_host, parse_url};
 use crate::peers::node_name;
 use crate::spelling::{Redacted, duration, list, path, size, socket_address, split_scheme, switch};
@@ -185,6 +186,12 @@ pub(super) const CLIENT_TIMEOUT: ValueRule<Duration> = ValueRule {
         let range = Duration::from_secs(1)..=Duration::from_secs(3600);
         (SPAN.read)(value).filter(|timeout| range.contains(timeout))
     },
+};
+
+pub(super) const COMMIT_INTERVAL: ValueRule<Duration> = ValueRule {
+    syntax: Syntax::Bounded("TIME"),
+    text: "a duration from \"0s\" to \"25ms\"",
+    read: |value| (SPAN.read)(value).filter(|interval| *interval <= MAX_COMMIT_INTERVAL),
 };
 
 /// Host names in lower case, and IP addresses.

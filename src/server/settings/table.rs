@@ -240,6 +240,14 @@ settings! {
             default: || value(NodeConfig::in_memory().shards),
             default_text: "one per core, at most 8",
         }
+        /// Calls then share log entries, which saves CPU time on all replicas, but wait up to this
+        /// much longer for each commit. Only the leader's value counts, and the standard sidecar
+        /// sets `"5ms"`. See [the cost of a commit](../performance.md#the-cost-of-a-commit).
+        COMMIT_INTERVAL: Duration = COMMIT_INTERVAL => node.commit_interval {
+            name: "commit_interval",
+            help: "Time between two log entries, while entries would otherwise be more frequent",
+            default: || value("0s"),
+        }
         /// The node refuses load before its process exceeds this limit, or its cgroup exceeds its
         /// own. See [Memory](../operations/memory.md). It needs Linux.
         MEMORY_LIMIT: u64 = SIZE => node.memory_limit {

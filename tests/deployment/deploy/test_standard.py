@@ -55,6 +55,7 @@ def test_the_pods_get_only_a_closed_sidecar_and_its_volumes(render):
     given.pop("TURNSTILE_CONFIG", None)
     # The node refuses an open port without TLS, unless it has `insecure`.
     assert "TURNSTILE_INSECURE" not in given
+    assert given["TURNSTILE_COMMIT_INTERVAL"] == "5ms"
     run(BINARY, "config", "check", variables=given)
 
     patched = workload(rendered)

@@ -255,3 +255,18 @@ fn a_service_of_kubernetes_is_the_only_peer_and_brings_a_checkpoint() {
     let of_host = show_config(&[LISTEN, "--peers=kubernetes:7978", "--expect=2"]);
     assert_eq!(of_host["heal"]["value"], false, "this is the address of a host");
 }
+
+#[test]
+fn commit_interval_is_a_short_duration() {
+    assert_eq!(show_config(&[LISTEN, THREE])["commit_interval"]["value"], "0s");
+    for span in ["0s", "5ms", "25ms"] {
+        let flag = format!("--commit-interval={span}");
+        assert_eq!(show_config(&[LISTEN, THREE, &flag])["commit_interval"]["value"], span);
+    }
+    // A number without a unit means seconds.
+    for span in ["26ms", "5", "-1ms"] {
+        let rule = "it must be a duration from \"0s\" to \"25ms\"";
+        let errors = config_errors(&[LISTEN, THREE, &format!("--commit-interval={span}")]);
+        assert_eq!(errors, [format!("--commit-interval is {span:?}; {rule}")]);
+    }
+}

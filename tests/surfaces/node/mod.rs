@@ -3,6 +3,7 @@
 mod batches;
 mod bounds;
 mod calls;
+mod commit_interval;
 mod crash;
 mod data_directory;
 mod delays;

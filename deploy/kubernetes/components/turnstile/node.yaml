@@ -28,6 +28,8 @@ spec:
             - {name: TURNSTILE_PEER_LISTEN, value: "0.0.0.0:7978"}
             - {name: TURNSTILE_DATA, value: /data/log}
             - {name: TURNSTILE_PEER_KEY_DIR, value: /data}
+            # Saves CPU time from about 200 calls a second on. Calls then wait a few ms longer.
+            - {name: TURNSTILE_COMMIT_INTERVAL, value: 5ms}
             - {name: TURNSTILE_LOG_FORMAT, value: json}
           ports:
             - {name: turnstile-probe, containerPort: 7879}

@@ -63,7 +63,7 @@ async fn a_batch_does_not_wait_for_the_previous_answer() {
     let (calls, mut received) = mpsc::channel(8);
     let opened = open(&Storage::Memory, Some(node), clock).await.unwrap();
     let consensus = Consensus::start(opened, Arc::new(Leader(calls)), clock).await.unwrap();
-    let (submitter, _commits) = consensus.submitter();
+    let (submitter, _commits) = consensus.submitter(Duration::ZERO);
     let (_owns, may_own) = watch::channel(true);
     let upgraded = upgraded_ledger(clock).await;
     let ownership = Ownership { may_own, cold_start_hold: Duration::ZERO, is_opened: None };

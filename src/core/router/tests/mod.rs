@@ -52,7 +52,7 @@ async fn start(mut config: NodeConfig) -> Parts {
         Consensus::start(opened, Arc::new(consensus::transport::NoTransport), clock).await.unwrap();
     consensus.found_single_node().await.unwrap();
     let incarnation = Incarnation { node: consensus.node(), run: std::num::NonZeroU64::MIN };
-    let (submitter, commits) = consensus.submitter();
+    let (submitter, commits) = consensus.submitter(Duration::ZERO);
     let mut tasks = JoinSet::new();
     tasks.spawn(commits);
     consensus::join_ring(&submitter, incarnation, config.shards).await;

@@ -10,10 +10,13 @@
 //! proposed again with the same number, so the batch is charged only once. If one batch is lost,
 //! all later batches are sent again, too (go-back-N).
 
+mod pacer;
+
 use std::collections::VecDeque;
 use std::num::NonZeroU64;
 use std::time::Duration;
 
+pub use self::pacer::{CommitPacer, MAX_COMMIT_INTERVAL};
 use crate::accounting::ledger::{
     Batch, BatchNumber, Command, CommandOutcome, Level, Proposal, Verdict,
 };

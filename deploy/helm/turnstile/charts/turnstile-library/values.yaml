@@ -33,6 +33,10 @@ insecure: true
 settings: ""
 # Instead of `settings`: the name of your own ConfigMap with the key turnstile.toml.
 settingsConfigMap: ""
+# The setting `commit_interval` of the profile `standard`. It saves CPU time from about 200 calls a
+# second on, but calls then wait a few ms longer. "0s" turns it off.
+commitInterval: 5ms
+
 # More variables of the node's container, as in a pod.
 env: []
 

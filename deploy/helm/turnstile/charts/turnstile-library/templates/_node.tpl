@@ -70,6 +70,9 @@ TURNSTILE_DATA: /data/log
 TURNSTILE_LISTEN: "127.0.0.1:7878"
 TURNSTILE_PROBE_LISTEN: "0.0.0.0:7879"
 TURNSTILE_PEER_KEY_DIR: /data
+{{- with .values.commitInterval }}
+TURNSTILE_COMMIT_INTERVAL: {{ quote . }}
+{{- end }}
 {{- else }}
 TURNSTILE_DATA: /data
 TURNSTILE_LISTEN: "0.0.0.0:7878"
