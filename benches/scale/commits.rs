@@ -9,18 +9,27 @@ use crate::support::{Tool, remove_settings, turnstile};
 const ROUNDS: usize = 3;
 const LOAD: &str = "load scale/commit --limit 1000/60s --connections 10000 --seconds 4 --json";
 
-/// Calls per second, and the microseconds that are added to each sync.
-const CASES: [(u32, u32); 5] = [(200, 0), (1000, 0), (1000, 2000), (200, 10_000), (1000, 10_000)];
+/// Calls per second, the microseconds that are added to each sync, and the `commit_interval`.
+const CASES: [(u32, u32, &str); 8] = [
+    (200, 0, "0s"),
+    (200, 0, "5ms"),
+    (1000, 0, "0s"),
+    (1000, 0, "5ms"),
+    (1000, 0, "10ms"),
+    (1000, 2000, "0s"),
+    (200, 10_000, "0s"),
+    (1000, 10_000, "0s"),
+];
 
 pub(crate) async fn measure() {
     let mut programs = vec![("this", turnstile(&[]).get_program().to_owned())];
     programs.extend(std::env::var_os("BEFORE").map(|path| ("before", path)));
-    println!("\nThree nodes on disk, medians of {ROUNDS} rounds (target: 0.15 cores at 1000/s):");
+    println!("\nThree nodes on disk, medians of {ROUNDS} rounds:");
     println!(
-        "{:>8}{:>12}{:>9}{:>9}{:>9}{:>12}",
-        "calls/s", "sync delay", "program", "p50 ms", "p99 ms", "cores/node"
+        "{:>8}{:>12}{:>10}{:>9}{:>9}{:>9}{:>12}",
+        "calls/s", "sync delay", "interval", "program", "p50 ms", "p99 ms", "cores/node"
     );
-    for (rate, micros) in CASES {
+    for (rate, micros, interval) in CASES {
         let disk = if micros == 0 { Some(Tool(Vec::new())) } else { Tool::slow_syncs(micros) };
         let Some(disk) = disk else { continue };
         let mut samples = vec![Vec::new(); programs.len()];
@@ -29,6 +38,8 @@ pub(crate) async fn measure() {
                 let adapt = |_, command: &mut Command| {
                     *command = disk.wrap(Command::new(path).args(command.get_args()));
                     remove_settings(command);
+                    // Unlike a flag, the variable does not stop a previous release.
+                    command.env("TURNSTILE_COMMIT_INTERVAL", interval);
                 };
                 samples.push(sample(&Cluster::start_with(3, adapt).await, rate));
             }
@@ -39,7 +50,8 @@ pub(crate) async fn measure() {
                 samples[ROUNDS / 2][column]
             });
             let delay = Duration::from_micros(micros.into());
-            println!("{rate:>8}{delay:>12?}{name:>9}{p50:>9.1}{p99:>9.1}{cores:>12.2}");
+            let case = format!("{rate:>8}{delay:>12?}{interval:>10}");
+            println!("{case}{name:>9}{p50:>9.1}{p99:>9.1}{cores:>12.3}");
         }
     }
 }
