@@ -37,7 +37,7 @@ lint-rust: restore
 
 # The comparison with other limiters has dependencies of its own, so it is linted once it has changed.
 lint-peers: format
-	$(STAGE) sh -c 'git diff --quiet $(NEWEST_RELEASE) -- benches/peers || make lint-peers'
+	$(STAGE) sh -c 'git diff --quiet $(NEWEST_RELEASE) -- benches/peers ":!*.svg" || make lint-peers'
 
 generated: lint-rust
 	$(STAGE) make generated-check
