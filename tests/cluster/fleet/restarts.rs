@@ -66,21 +66,6 @@ async fn a_replica_from_an_older_backup_joins_again_under_a_new_id() {
     assert!(!fleet.api(restored).take("daily", 1, 86_400).await, "the window is still full");
 }
 
-/// Without a snapshot, a restarted node has an empty ledger until it has heard from the leader.
-#[tokio::test(flavor = "multi_thread")]
-async fn a_restarted_founder_begins_no_cold_start_wait() {
-    let mut fleet = Fleet::new(&["--cold-start-hold=1h", "--heal=false"]);
-    fleet.start(PODS.len());
-    fleet.until_complete(&PODS).await;
-    let has_begun_wait = |fleet: &Fleet, pod| fleet.log(pod).contains("the cluster is new");
-    assert!(PODS.iter().any(|pod| has_begun_wait(&fleet, *pod)));
-
-    fleet.kill(&[0]);
-    fleet.run(&[0]);
-    fleet.until_complete(&PODS).await;
-    assert!(!has_begun_wait(&fleet, 0), "{}", fleet.log(0));
-}
-
 /// Keeps all slots of three connections busy while each node restarts, and then takes all of them.
 async fn restart_under_load() {
     const SLOTS: u32 = 4;

@@ -56,6 +56,46 @@ async fn upgraded_ledger(clock: Clock) -> StateMachine {
     machine
 }
 
+/// Answers the first command of a founder whose own ledger is empty with the leader's `epoch`, and
+/// returns the founder's next command.
+async fn second_command_of_a_founder(epoch: Epoch) -> Command {
+    let clock = Clock::start();
+    let node = NodeId::new(1);
+    let (calls, mut received) = mpsc::channel(8);
+    let opened = open(&Storage::Memory, Some(node), clock).await.unwrap();
+    let consensus = Consensus::start(opened, Arc::new(Leader(calls)), clock).await.unwrap();
+    let (submitter, _commits) = consensus.submitter(Duration::ZERO);
+    let (_owns, may_own) = watch::channel(true);
+    let empty = open(&Storage::Memory, None, clock).await.unwrap().state_machine;
+    let cold_start_hold = Duration::from_secs(60);
+    let ownership = Ownership { may_own, cold_start_hold, is_opened: None };
+    let member = Incarnation { node, run: NonZeroU64::MIN };
+    let (_proposer, task) =
+        Proposer::new(member, ShardCount::MIN, submitter, empty.reader(), ownership, clock);
+    let task = tokio::spawn(task);
+
+    let (first, reply) = received.recv().await.unwrap();
+    assert!(matches!(first, Command::Join { .. }), "{first:?}");
+    reply.send(CommandOutcome::Outdated { epoch }).unwrap();
+    let (second, _reply) = received.recv().await.unwrap();
+    task.abort();
+    consensus.shutdown().await;
+    second
+}
+
+#[tokio::test]
+async fn a_founder_of_a_new_cluster_begins_the_cold_start_wait() {
+    let command = second_command_of_a_founder(Epoch::default()).await;
+    assert!(matches!(command, Command::ColdStartWait { .. }), "{command:?}");
+}
+
+/// Without a snapshot, a restarted node has an empty ledger until it has applied its log.
+#[tokio::test]
+async fn a_restarted_founder_begins_no_cold_start_wait() {
+    let command = second_command_of_a_founder(EPOCH).await;
+    assert!(matches!(command, Command::Join { seen: EPOCH, .. }), "{command:?}");
+}
+
 #[tokio::test]
 async fn a_batch_does_not_wait_for_the_previous_answer() {
     let clock = Clock::start();
