@@ -9,16 +9,18 @@ import threading
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from harness import BINARY, ROOT, environment, wait_until
+from harness import ROOT, environment, wait_until
 
 from .arrivals import COUNT, Arrival
 
 HERE = Path(__file__).parent
+# An example is a part of the test build, also if the nodes are those of another binary.
+RUST_WORKER = str(ROOT / "target/debug/examples/late_worker")
 PROGRAMS = {
     "typescript": ["node", str(HERE / "worker.mjs"), "PLAN"],
     "python": [sys.executable, str(HERE / "worker.py"), "PLAN"],
-    "rust": [str(Path(BINARY).parent / "examples/late_worker"), "PLAN"],
-    "rust-task": [str(Path(BINARY).parent / "examples/late_worker"), "PLAN", "task"],
+    "rust": [RUST_WORKER, "PLAN"],
+    "rust-task": [RUST_WORKER, "PLAN", "task"],
 }
 CLIENTS = {
     "PYTHONPATH": str(ROOT / "clients/python/src"),
