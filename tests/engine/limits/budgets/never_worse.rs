@@ -195,6 +195,12 @@ fn a_bare_burst_bucket_costs_only_the_refusals_that_reveal_it() {
     assert!(found.is_empty(), "{} platforms:\n{}", found.len(), found.join("\n"));
 }
 
+/// The first two responses of a burst are those of calls without a token, nine calls apart.
+#[test]
+fn two_readings_of_a_lower_size_do_not_stop_a_connection_for_long() {
+    assert_eq!(violation(3_561), None);
+}
+
 #[test]
 fn follow_is_never_worse_than_the_right_fixed_limit() {
     let first = env_number("TURNSTILE_TEST_FIRST").unwrap_or(0);

@@ -258,7 +258,7 @@ impl Revision<'_> {
         }
         let alike = self.previous().filter(|previous| previous.size == reading.limit);
         if self.has_known_window() {
-            let factor = 2_u32.saturating_pow(call.since_reading.try_into().unwrap_or(1));
+            let factor = 2_u32.saturating_pow(call.under_size.try_into().unwrap_or(1));
             return alike.map_or(FIRST_STOP, |budget| {
                 budget.max_pause.max(FIRST_STOP).saturating_mul(factor)
             });

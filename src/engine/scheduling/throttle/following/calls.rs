@@ -40,6 +40,8 @@ pub(super) struct Calls {
     /// The grant of the last reading, and `total` right after that grant.
     read: GrantNumber,
     read_total: i64,
+    /// `total` when a reading last changed the size in force.
+    resized_total: i64,
 }
 
 #[derive(Debug)]
@@ -67,6 +69,9 @@ pub(super) struct ReadCall {
     pub counted: i64,
     /// What was granted after the call of the last reading, up to this call.
     pub since_reading: i64,
+    /// The part of `since_reading` that was granted under the size in force. The responses to
+    /// earlier calls may still show another size.
+    pub under_size: i64,
     /// What was granted after this call, with the corrections since.
     pub later: i64,
     /// What was granted just before this call, and may have reached the platform after it.
@@ -91,7 +96,7 @@ impl Calls {
     /// No grants yet, after earlier calls of which the platform counts up to `counted`.
     pub(super) fn after(counted: u64) -> Self {
         let total = narrow(counted).into();
-        Self { total, read_total: total, ..Self::default() }
+        Self { total, read_total: total, resized_total: total, ..Self::default() }
     }
 
     /// Adds a grant of `amount`, after which the limit counts `used`.
@@ -157,13 +162,16 @@ impl Calls {
         let was_open = |other: &&Call| other.reported_after.is_none_or(|last| last >= number);
         let amount = |call: &Call| i64::from(call.amount);
         let before = self.all.range(..position).rev().take_while(is_near);
+        let since_reading = call.total.wrapping_sub(self.read_total);
+        let since_resize = call.total.wrapping_sub(self.resized_total).max(0);
         Ok(ReadCall {
             number,
             granted_at: call.at,
             total: call.total,
             used: call.used.into(),
             counted: call.total.wrapping_sub(self.uncounted).clamp(0, call.used.into()),
-            since_reading: call.total.wrapping_sub(self.read_total),
+            since_reading,
+            under_size: since_reading.min(since_resize),
             later: self.total.wrapping_sub(call.total),
             overtaken: before.filter(was_open).map(amount).sum(),
             overtaking: self.all.range(position + 1..).take_while(is_near).map(amount).sum(),
@@ -178,6 +186,11 @@ impl Calls {
         self.uncounted = call.total.wrapping_sub(counted);
         let is_done = |earlier: &mut Call| earlier.at + reordering_time(limit) < call.granted_at;
         while !Fault::StaleReadingUsed.is_planted() && self.all.pop_front_if(is_done).is_some() {}
+    }
+
+    /// Notes that a reading has changed the size in force.
+    pub(super) const fn note_resize(&mut self) {
+        self.resized_total = self.total;
     }
 
     /// Until when the report of the last grant may still come.

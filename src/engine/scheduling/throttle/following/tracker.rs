@@ -136,6 +136,9 @@ impl BudgetTracker {
         revision.attribute(&budget, before, history)?;
         budget.ignored = ignored::after_use(ignored, reading.limit);
         self.calls.accept(limit, call, revision.counted());
+        if revision.previous().is_none_or(|previous| previous.size != budget.size) {
+            self.calls.note_resize();
+        }
 
         let left = budget.capacity(now);
         let leave = budget.left_to_others(limit);
