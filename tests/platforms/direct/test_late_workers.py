@@ -30,8 +30,9 @@ HEALTHY = ["typescript", "python", "rust"]
 class Late:
     blocked: float
     free: float
-    # The short form has few windows, so one stall of the machine weighs more.
-    least_used: int = 85 if IS_LONG else 80
+    # A worker that stalls with a whole window of grants costs 0.6 s. The short form has only seven
+    # stalls, and if each of them costs that much, 78 % of the limit is used.
+    least_used: int = 85 if IS_LONG else 75
 
 
 # A node ends a session that is silent for 4 s.
