@@ -5,6 +5,7 @@ use std::num::NonZeroU64;
 use openraft::EntryPayload;
 use openraft::vote::RaftLeaderId as _;
 use tokio::sync::{mpsc, oneshot};
+use tokio::task::JoinHandle;
 
 use super::*;
 use crate::config::Storage;
@@ -56,30 +57,51 @@ async fn upgraded_ledger(clock: Clock) -> StateMachine {
     machine
 }
 
+/// A running proposer whose commands reach a [`Leader`].
+struct Follower {
+    proposer: Proposer,
+    task: JoinHandle<StopReason>,
+    consensus: Consensus,
+    _owns: watch::Sender<bool>,
+}
+
+impl Follower {
+    async fn start(
+        clock: Clock,
+        machine: &StateMachine,
+        cold_start_hold: Duration,
+    ) -> (Self, mpsc::Receiver<(Command, Reply)>) {
+        let node = NodeId::new(1);
+        let (calls, received) = mpsc::channel(8);
+        let opened = open(&Storage::Memory, Some(node), clock).await.unwrap();
+        let consensus = Consensus::start(opened, Arc::new(Leader(calls)), clock).await.unwrap();
+        let (submitter, _commits) = consensus.submitter(Duration::ZERO);
+        let (owns, may_own) = watch::channel(true);
+        let ownership = Ownership { may_own, cold_start_hold, is_opened: None };
+        let member = Incarnation { node, run: NonZeroU64::MIN };
+        let (proposer, task) =
+            Proposer::new(member, ShardCount::MIN, submitter, machine.reader(), ownership, clock);
+        (Self { proposer, task: tokio::spawn(task), consensus, _owns: owns }, received)
+    }
+
+    async fn stop(self) {
+        self.task.abort();
+        self.consensus.shutdown().await;
+    }
+}
+
 /// Answers the first command of a founder whose own ledger is empty with the leader's `epoch`, and
 /// returns the founder's next command.
 async fn second_command_of_a_founder(epoch: Epoch) -> Command {
     let clock = Clock::start();
-    let node = NodeId::new(1);
-    let (calls, mut received) = mpsc::channel(8);
-    let opened = open(&Storage::Memory, Some(node), clock).await.unwrap();
-    let consensus = Consensus::start(opened, Arc::new(Leader(calls)), clock).await.unwrap();
-    let (submitter, _commits) = consensus.submitter(Duration::ZERO);
-    let (_owns, may_own) = watch::channel(true);
     let empty = open(&Storage::Memory, None, clock).await.unwrap().state_machine;
-    let cold_start_hold = Duration::from_secs(60);
-    let ownership = Ownership { may_own, cold_start_hold, is_opened: None };
-    let member = Incarnation { node, run: NonZeroU64::MIN };
-    let (_proposer, task) =
-        Proposer::new(member, ShardCount::MIN, submitter, empty.reader(), ownership, clock);
-    let task = tokio::spawn(task);
+    let (follower, mut received) = Follower::start(clock, &empty, Duration::from_secs(60)).await;
 
     let (first, reply) = received.recv().await.unwrap();
     assert!(matches!(first, Command::Join { .. }), "{first:?}");
     reply.send(CommandOutcome::Outdated { epoch }).unwrap();
     let (second, _reply) = received.recv().await.unwrap();
-    task.abort();
-    consensus.shutdown().await;
+    follower.stop().await;
     second
 }
 
@@ -99,19 +121,9 @@ async fn a_restarted_founder_begins_no_cold_start_wait() {
 #[tokio::test]
 async fn a_batch_does_not_wait_for_the_previous_answer() {
     let clock = Clock::start();
-    let node = NodeId::new(1);
-    let (calls, mut received) = mpsc::channel(8);
-    let opened = open(&Storage::Memory, Some(node), clock).await.unwrap();
-    let consensus = Consensus::start(opened, Arc::new(Leader(calls)), clock).await.unwrap();
-    let (submitter, _commits) = consensus.submitter(Duration::ZERO);
-    let (_owns, may_own) = watch::channel(true);
     let upgraded = upgraded_ledger(clock).await;
-    let ownership = Ownership { may_own, cold_start_hold: Duration::ZERO, is_opened: None };
-    let member = Incarnation { node, run: NonZeroU64::MIN };
-    let ledger = upgraded.reader();
-    let (proposer, task) =
-        Proposer::new(member, ShardCount::MIN, submitter, ledger, ownership, clock);
-    let task = tokio::spawn(task);
+    let (follower, mut received) = Follower::start(clock, &upgraded, Duration::ZERO).await;
+    let proposer = &follower.proposer;
     received.recv().await.unwrap().1.send(CommandOutcome::Joined { epoch: EPOCH }).unwrap();
     proposer.joined().wait_for(Option::is_some).await.unwrap();
 
@@ -145,6 +157,5 @@ async fn a_batch_does_not_wait_for_the_previous_answer() {
     assert!(
         answered.lock().iter().map(|proposal| proposal.key.connection()).eq(["first", "second"])
     );
-    task.abort();
-    consensus.shutdown().await;
+    follower.stop().await;
 }
