@@ -37,7 +37,7 @@ async fn saturate(throttler: &Throttler, callers: u64, grants: u64) -> Duration 
             tokio::spawn(async move {
                 let connection = unlimited(&format!("c{}", caller % 64));
                 while left
-                    .fetch_update(Ordering::AcqRel, Ordering::Acquire, |left| left.checked_sub(1))
+                    .try_update(Ordering::AcqRel, Ordering::Acquire, |left| left.checked_sub(1))
                     .is_ok()
                 {
                     drop(throttler.acquire(&connection).await.expect("a permit"));

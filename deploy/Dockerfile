@@ -1,5 +1,5 @@
 # make image, or: docker build -f deploy/Dockerfile -t turnstile .
-ARG BUILD_IMAGE=docker.io/library/rust:1.95-bookworm
+ARG BUILD_IMAGE=docker.io/library/rust:1.100-bookworm
 # Certificates and time zones, without a shell. The binary is static and needs no C library.
 ARG BASE_IMAGE=gcr.io/distroless/static-debian12:nonroot
 

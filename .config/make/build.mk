@@ -65,5 +65,5 @@ cargo-flags:
 
 .PHONY: toolchain
 toolchain:
-	@command -v cargo >/dev/null || { echo "make: cargo is not installed; get it from https://rustup.rs (Rust 1.95 or later)" >&2; exit 1; }
+	@command -v cargo >/dev/null || { echo "make: cargo is not installed; get it from https://rustup.rs (Rust 1.100 or later)" >&2; exit 1; }
 	@command -v cc >/dev/null || { echo "make: there is no C compiler; install one: apt-get install gcc libc6-dev" >&2; exit 1; }

@@ -1,7 +1,6 @@
 //! The Prometheus recorder of `turnstile node`. The binary owns the registry; the library must not
 //! install one.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use metrics_exporter_prometheus::{BuildError, Matcher, PrometheusBuilder, PrometheusHandle};
@@ -41,7 +40,7 @@ impl Recorder {
     }
 
     /// Aggregates the samples periodically. Runs until it is dropped.
-    pub(super) async fn upkeep(&self) -> Infallible {
+    pub(super) async fn upkeep(&self) -> ! {
         loop {
             clock::sleep(clock::until_tick(UPKEEP_INTERVAL)).await;
             self.handle.run_upkeep();

@@ -5,7 +5,6 @@
 //! counts. Only then is the socket file removed and the record cleared. So a file without a
 //! listener, or a record without a node, tells that the node has ended while it was used.
 
-use std::convert::Infallible;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -94,8 +93,8 @@ impl SharedSocket {
         tracing::info!(idle = ?self.idle_timeout, "no program uses this node any more");
     }
 
-    async fn serve(&self) -> Infallible {
-        let Some((listener, _)) = &self.socket else { return std::future::pending().await };
+    async fn serve(&self) -> ! {
+        let Some((listener, _)) = &self.socket else { std::future::pending::<!>().await };
         loop {
             match listener.accept().await {
                 // The line fits into the buffer of the socket. The program may be gone.

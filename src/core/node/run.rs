@@ -187,6 +187,7 @@ impl Run {
     ///
     /// # Errors
     /// If the run ends before it serves.
+    #[expect(clippy::result_large_err, reason = "a run ends once")]
     pub(super) async fn serve(
         &mut self,
         config: &NodeConfig,

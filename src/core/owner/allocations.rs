@@ -176,7 +176,7 @@ impl Allocations {
                 (allocations, interests.iter().any(is_joining))
             });
             if !is_joining || now >= ends_at {
-                return allocations.map(|allocations| Some(allocations).filter(|_| !is_joining));
+                return allocations.map(|allocations| (!is_joining).then_some(allocations));
             }
             self.shared.clock.timeout_at(ends_at, rounds.changed()).await;
         }

@@ -56,7 +56,7 @@ impl Allocations {
         request: v1::RegisterClientRequest,
     ) -> Answer<v1::RegisterClientResponse> {
         let client = own_client(caller, &request.client_id)?;
-        let former = Some(wire::parse_token(&request.token)?).filter(|_| !request.token.is_empty());
+        let former = (!request.token.is_empty()).then_some(wire::parse_token(&request.token)?);
         let registered = self.0.register_client(client, former).await.map_err(failed)?;
         let token = registered.map_err(|_| Problem::superseded_client())?;
         let heartbeat_interval = Some(to_duration(self.0.heartbeat_interval()));

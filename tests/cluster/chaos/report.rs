@@ -113,7 +113,7 @@ fn check_times(run: &mut Run, nemesis: Nemesis, summary: &Value) -> Option<(Stri
                 target.workers, target.within
             ));
         }
-        let over = |after: Option<Duration>| after.map_or(Duration::MAX, |after| after);
+        let over = |after: Option<Duration>| after.unwrap_or(Duration::MAX);
         if longest.is_none_or(|(former, _)| over(former) < over(after)) {
             longest = Some((after, target.within));
         }

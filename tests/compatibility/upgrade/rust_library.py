@@ -72,8 +72,8 @@ class Library:
 
     # The files of `turnstile` and of other `LIBRARIES`, by their names.
     crates: dict[str, Path]
-    # Folders with native libraries.
-    linked: tuple[str, ...]
+    # Where rustc looks for their dependencies and for native libraries, as values of `-L`.
+    searched: tuple[str, ...]
 
     @staticmethod
     def of_tests() -> Library:
@@ -100,19 +100,21 @@ class Library:
             for file in sorted(message.get("filenames", []), reverse=True)
             if message["target"]["name"] in LIBRARIES and file.endswith((".rlib", ".rmeta"))
         }
-        linked = tuple(path for message in messages for path in message.get("linked_paths", []))
-        return Library(crates, linked)
+        # Cargo gives each crate a folder of its own.
+        folders = {
+            Path(file).parent
+            for message in messages
+            for file in message.get("filenames", [])
+            if file.endswith((".rlib", ".rmeta", ".so", ".dylib"))
+        }
+        native = [path for message in messages for path in message.get("linked_paths", [])]
+        return Library(crates, (*(f"dependency={folder}" for folder in sorted(folders)), *native))
 
     def compile(self, source: Path, output: Path, *options: str) -> list[dict[str, Any]]:
         """Runs rustc, and returns its errors."""
         command = ["rustc", "--edition=2024", "--error-format=json", "--cap-lints=allow", *options]
         command += [f"--extern={name}={file}" for name, file in self.crates.items()]
-        # Cargo links the libraries that it was asked for into the parent of `deps`.
-        folders = {
-            it for file in self.crates.values() for it in (file.parent, file.parent / "deps")
-        }
-        command += [f"-Ldependency={folder}" for folder in folders]
-        command += [f"-L{path}" for path in self.linked]
+        command += [f"-L{path}" for path in self.searched]
         run = subprocess.run([*command, source, "-o", output], capture_output=True, text=True)
         messages = [json.loads(line) for line in run.stderr.splitlines() if line.startswith("{")]
         errors = [message for message in messages if message["level"] == "error"]

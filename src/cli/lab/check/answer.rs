@@ -129,7 +129,7 @@ fn reused_numbers(connection: &ConnectionHistory) -> Option<Finding> {
     for (grant, attempt) in connection.grants() {
         let Some((owner_generation, stay)) = grant.order else { continue };
         // Requests with one ticket share its number.
-        let arrival = Some(stay.arrival).filter(|_| !attempt.has_ticket && stay.has_own_arrival());
+        let arrival = (!attempt.has_ticket && stay.has_own_arrival()).then_some(stay.arrival);
         for number in arrival.into_iter().chain([stay.grant_number]) {
             *uses.entry((owner_generation, number)).or_default() += 1;
         }

@@ -92,7 +92,7 @@ impl Tree {
         let mut place = self.ranks.partition_point(|rank| *rank < grant_number) + 1;
         while let Some(count) = self.counts.get_mut(place) {
             *count += 1;
-            place += place & place.wrapping_neg();
+            place += place.isolate_lowest_one();
         }
     }
 

@@ -156,7 +156,7 @@ impl LeaseTracker {
         let may_write = view.has_fresh_records() && view.lists_own() && !view.own.is_leaving;
         self.pending_write = (is_due && may_write && !holds_lease(view) && !self.has_lost_lease)
             .then(|| LeaseWrite {
-                instead_of: Some(lease).filter(|_| !Fault::LeaseTakenBlindly.is_planted()),
+                instead_of: (!Fault::LeaseTakenBlindly.is_planted()).then_some(lease),
                 transitions: self.transitions,
                 skips_wait: reason == WriteReason::Alone,
             });

@@ -181,10 +181,10 @@ fn parse_line(line: &str) -> Result<Caller, String> {
 }
 
 fn parse_hash(text: &str) -> Option<[u8; 32]> {
-    let digits = text.as_bytes().chunks_exact(2);
-    let byte = |pair| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok();
-    let bytes: Vec<u8> = digits.map(byte).collect::<Option<_>>()?;
-    bytes.try_into().ok().filter(|_| text.len() == 64)
+    let (pairs, []) = text.as_bytes().as_chunks() else { return None };
+    let byte = |pair: &[u8; 2]| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok();
+    let bytes: Vec<u8> = pairs.iter().map(byte).collect::<Option<_>>()?;
+    bytes.try_into().ok()
 }
 
 #[cfg(test)]

@@ -36,7 +36,7 @@ impl Proxies {
             .http(url(&config.http).unwrap_or_default())
             .https(url(&config.https).unwrap_or_default())
             .no(exceptions.collect::<Vec<_>>().join(","));
-        Self(matcher.build())
+        Self(matcher.build_lossy())
     }
 
     /// Returns `None` if the upstream is called directly.

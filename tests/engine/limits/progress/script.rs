@@ -193,7 +193,7 @@ impl Script {
                     if random.random_ratio(1, 8) { random.random_range(0..3) } else { usual };
                 let renewal = [Renewal::Unknown, reset, Renewal::Refill(None)][kind];
                 let told = Told { size, used: random.random_range(0..6), renewal };
-                let told = Some(told).filter(|_| has_quota || random.random_ratio(7, 8));
+                let told = (has_quota || random.random_ratio(7, 8)).then_some(told);
                 let max_pause =
                     if random.random_ratio(1, 5) { ticks(5) } else { DEFAULT_MAX_PAUSE };
                 let pick = random.random_range(0..5_usize).saturating_sub(2);

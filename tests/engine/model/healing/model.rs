@@ -458,7 +458,7 @@ impl HealingModel {
         let for_mandate =
             Duration::from_secs(2 * u64::from(self.ttl)) + RECORDS_VALIDITY + MARGIN + delay;
         let longest_wait = if restarts { STARTUP_GRACE.max(for_mandate) } else { for_mandate };
-        let first = Some(FIRST_CLUSTER).filter(|_| self.beginning != Beginning::FirstDeploy);
+        let first = (self.beginning != Beginning::FirstDeploy).then_some(FIRST_CLUSTER);
         let listed = first.map(|first| first.voters).unwrap_or_default();
         let lease =
             first.map_or(Lease::Unused, |cluster| Lease::Held(ClusterId(cluster.number.into())));
