@@ -16,7 +16,7 @@ test-clients-python-long: binary ## Test the Python client at larger sizes, in o
 	TURNSTILE_TEST_LONG=1 $(MAKE) --keep-going CI_TESTS= test-clients-python
 
 .PHONY: test-clients-typescript
-test-clients-typescript: test-clients-binary lint-typescript-client typescript-tests-build $(TEMPORAL) ## Install, lint, build and test the TypeScript client (needs Node 20 or later)
+test-clients-typescript: test-clients-binary lint-typescript-client typescript-tests-build $(TEMPORAL) ## Install, lint, build and test the TypeScript client (needs Node 26 or later)
 	cd $(TYPESCRIPT) && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" npm test
 
 .PHONY: test-clients-typescript-long

@@ -99,10 +99,9 @@ NODE_PROJECTS := $(TYPESCRIPT) $(TYPESCRIPT)/examples examples/connectors-worker
 node-projects:
 	@echo $(NODE_PROJECTS)
 
-# npm shows errors only: OpenAI's client and a dependency of Octokit ask for Node 22, but run on Node 20.
 $(NODE_PROJECTS:=/node_modules/installed): %/node_modules/installed: %/package.json %/package-lock.json
-	@node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { echo "make: Node 20 or later is needed, with npm; here is: $$(node --version || echo none)" >&2; exit 1; }
-	cd $* && $(NPM_CI) --loglevel=error
+	@node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' || { echo "make: Node 26 or later is needed, with npm; here is: $$(node --version || echo none)" >&2; exit 1; }
+	cd $* && $(NPM_CI)
 	@touch $@
 
 $(TYPESCRIPT_DIST): $(TYPESCRIPT_SOURCES) $(TYPESCRIPT)/tsconfig.build.json $(TYPESCRIPT)/tsconfig.module.json

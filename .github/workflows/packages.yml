@@ -41,7 +41,7 @@ jobs:
           - { system: darwin-arm64, runner: macos-15 }
           - { system: darwin-x86_64, runner: macos-15-intel }
     env:
-      RUSTUP_TOOLCHAIN: "1.95"
+      RUSTUP_TOOLCHAIN: "1.100"
     steps:
       - uses: actions/checkout@v5
         with:
@@ -50,7 +50,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       - uses: actions/setup-python@v6
         with:

@@ -27,6 +27,8 @@ export default defineConfig(
     },
     rules: {
       "@typescript-eslint/restrict-template-expressions": ["error", { allowNumber: true }],
+      // It rejects `process` as an EventEmitter, which Node's types declare by an interface.
+      "@typescript-eslint/no-unsafe-class-instance-assignment": "off",
       // `test` and `describe` of node:test return promises that the runner awaits.
       "@typescript-eslint/no-floating-promises": [
         "error",

@@ -92,7 +92,7 @@ impl Tool {
             }
             Self::Wrk => "wrk: apt-get install wrk",
             Self::NodePackages => {
-                "packages of Node.js: install Node 20 with npm, and make bench-peers adds them"
+                "packages of Node.js: install Node 26 with npm, and make bench-peers adds them"
             }
             Self::PythonPackages => {
                 "packages of Python: apt-get install python3-venv, and make bench-peers adds them"

@@ -173,7 +173,7 @@ test("a redirect of axios to HTTPS uses TLS in the tunnel of a proxy", async (t)
 });
 
 test("fetch keeps the dispatcher of a proxy for redirects", async () => {
-  const dispatcher = Symbol("dispatcher") as never;
+  const dispatcher = Symbol("dispatcher") as unknown as NonNullable<RequestInit["dispatcher"]>;
   const used: unknown[] = [];
   const send: typeof fetch = (_, init) => {
     const isFirst = used.push(init?.dispatcher) === 1;

@@ -91,7 +91,7 @@ def is_left_out(release: Release, language: str, name: str) -> bool:
 
 
 def without_left_out(release: Release, file: str, code: str) -> str:
-    """Disables the exceptions in a compiled file. Node 20 has no flag that skips tests by name."""
+    """Disables the exceptions in a compiled file. Node's flag would skip a name in all files."""
     prefix = f"typescript {file}::"
     lines = [line.partition("  #")[0] for line in release.listed("client_tests_left_out.txt")]
     patterns = [line.removeprefix(prefix) for line in lines if line.startswith(prefix)]

@@ -13,7 +13,7 @@ from releases import RELEASES, each_release
 # Several first runs of npx would install into one folder.
 pytestmark = pytest.mark.xdist_group("buf")
 
-BUF = ["npx", "--yes", "--package=@bufbuild/buf@1.75.0", "buf"]
+BUF = ["npx", "--yes", "--package=@bufbuild/buf@1.76.0", "buf"]
 
 # A field has only one name, so that of the next release has won, and only the wire is compared.
 # These differences are known: request ids, whose 16 bytes a node still accepts; a renamed message;

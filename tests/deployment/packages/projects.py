@@ -9,7 +9,7 @@ from pathlib import Path
 import harness
 
 PROGRAMS = Path(__file__).with_name("programs")
-PNPM = "pnpm@10"
+PNPM = "pnpm@12"
 NPM_INSTALL = ["npm", "install", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline"]
 
 

@@ -3,7 +3,7 @@
 pip, npm, git and cargo are the real ones. In the short form, short_cargo.sh stops cargo before it
 compiles, and supplies a program that is already built. The clone also links to the checkout's
 node_modules. With TURNSTILE_TEST_LONG=1, which `make test-packages-long` sets, cargo compiles the
-program, npm installs the compiler of TypeScript, npm 10, npm 11 and pnpm are all tried, and the
+program, npm installs the compiler of TypeScript, npm 11, npm 12 and pnpm are all tried, and the
 tutorial and the README's Rust example run.
 """
 
@@ -192,7 +192,7 @@ def test_pip_compiles_only_if_the_program_is_wanted_and_survives_a_failure(user)
     assert not (user.project / ".venv/bin/turnstile").exists()
 
 
-@pytest.mark.parametrize("npm", ["npm@10", "npm@11"] if IS_LONG else [None])
+@pytest.mark.parametrize("npm", ["npm@11", "npm@12"] if IS_LONG else [None])
 def test_the_command_for_npm_installs_the_client_and_the_program(npm, user, environment, tmp_path):
     if npm is not None:
         user.path.insert(0, str(install_tool(npm, tmp_path / "npm")))

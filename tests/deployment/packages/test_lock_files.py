@@ -16,7 +16,7 @@ OTHER_SYSTEMS = ["darwin-arm64", "linux-arm64"] if IS_LONG else ["darwin-arm64"]
 QUIET = {f"npm_config_{name}": "false" for name in ("audit", "fund", "update_notifier")}
 
 
-@pytest.mark.parametrize("tool", ["npm@10", "npm@11", PNPM] if IS_LONG else [None])
+@pytest.mark.parametrize("tool", ["npm@11", "npm@12", PNPM] if IS_LONG else [None])
 def test_a_clean_installation_works_on_each_system(tool, packages, tmp_path):
     variables = harness.environment() | QUIET | {"npm_config_prefer_offline": "true"}
     if tool is not None:

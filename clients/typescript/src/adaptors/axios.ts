@@ -129,8 +129,7 @@ class AxiosCall {
     const beforeRedirect = bindToCaller(this.#beforeRedirect.bind(this));
     let response: AxiosAnswer | undefined;
     try {
-      let answer: (sent: Promise<AxiosAnswer>) => void = () => undefined;
-      const answered = new Promise<AxiosAnswer>((resolve) => (answer = resolve));
+      const { promise: answered, resolve: answer } = Promise.withResolvers<AxiosAnswer>();
       let isSent = false;
       const turn = this.#inTurn(method, url, (lost) => {
         answer(this.#send(this.#configOfRest(beforeRedirect, lost)));

@@ -47,6 +47,7 @@ export function throttledFetch(
 ): Fetch {
   const fields: FetchOptions = typeof options === "function" ? { fetch: options } : options;
   parseOptions(fields, [...OPTIONS, "fetch", "sign"]);
+  // eslint-disable-next-line @typescript-eslint/no-unnecessary-condition -- JavaScript may pass null
   const send = fields.fetch ?? undefined;
   if (send !== undefined) parseFunction(send);
   const limit = new Limit(throttler, fields);

@@ -143,7 +143,7 @@ export class FetchRequest {
     if (unread instanceof ReadableStream) await unread.cancel().catch(() => undefined);
     const target = this.#target(response);
     if (this.redirects === MAX_REDIRECTS) throw failed("redirect count exceeded");
-    if (status !== 303 && Symbol.asyncIterator in Object(this.#init?.body)) {
+    if (status !== 303 && Symbol.asyncIterator in (Object(this.#init?.body) as object)) {
       throw failed("a redirect cannot repeat a streamed body");
     }
     const becomesGet =

@@ -33,7 +33,7 @@ interface Passed {
   isOpen: boolean;
 }
 
-/** Unused while the global stays the same, because it slows all promises before Node.js 24. */
+/** Unused while the global stays the same. */
 const passed = new AsyncLocalStorage<Passed>();
 
 /** Creates an adaptor by `adapt`, which gets the function that sends. */

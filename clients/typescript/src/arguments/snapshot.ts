@@ -55,7 +55,7 @@ function copyInstance(value: object): unknown {
     case "URLSearchParams":
       return new URLSearchParams(value as URLSearchParams);
     case "Headers":
-      return new (value.constructor as typeof Headers)(value as Headers);
+      return new (value.constructor as typeof Headers)(value);
     case "FormData": {
       // A form of the package form-data is a stream.
       if (!(Symbol.iterator in value)) return value;

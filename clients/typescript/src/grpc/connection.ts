@@ -88,7 +88,7 @@ export class GrpcConnection implements Unused {
         ...(scheme === "https" ? identity.tls : {}),
       }),
     );
-    this.#session.on("connect", (_session, socket) => {
+    this.#session.on("connect", (_session, socket: Socket) => {
       this.#socket = socket;
       this.#session.setLocalWindowSize(WINDOW_BYTES);
     });

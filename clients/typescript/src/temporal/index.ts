@@ -69,7 +69,7 @@ export interface TemporalOptions {
  *
  * It is a path. In a bundled worker, it is the name by which Temporal finds the installed module.
  */
-export const workflowInterceptorModule: string = sdk.workflowModulePath();
+export const workflowInterceptorModule = sdk.workflowModulePath();
 
 /**
  * Returns the options for one `Worker.create`. The activities of that worker call `throttle` as any

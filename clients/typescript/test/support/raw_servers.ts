@@ -17,7 +17,7 @@ export async function startHttp2Server(
   const sockets = new Map<number | undefined, Socket>();
   const server = createServer();
   server.on("connection", (socket: Socket) => sockets.set(socket.remotePort, socket));
-  server.on("stream", (stream) => {
+  server.on("stream", (stream: ServerHttp2Stream) => {
     const socket = sockets.get(stream.session?.socket.remotePort);
     stream.on("error", () => undefined).resume();
     if (socket !== undefined) onStream(stream, socket);

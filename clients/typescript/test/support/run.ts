@@ -50,7 +50,7 @@ async function runTogether(group: string[]): Promise<void> {
       console.error(`"${name}" is skipped, which TURNSTILE_TEST_STRICT forbids: ${String(skip)}`);
       process.exitCode = 1;
     })
-    .compose<NodeJS.ReadableStream>(new spec());
+    .compose(new spec());
   report.pipe(process.stdout);
   await finished(report, { writable: false });
 }

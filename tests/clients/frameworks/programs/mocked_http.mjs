@@ -18,12 +18,6 @@ if (process.argv[2] === "msw") {
   const refuse = http.get(`${origin}/items`, () => new Response("", { status: 429, headers }));
   setupServer(refuse).listen({ onUnhandledRequest: "error" });
 } else {
-  // nock needs this function of Node.js 22.
-  Promise.withResolvers ??= () => {
-    const made = {};
-    made.promise = new Promise((resolve, reject) => Object.assign(made, { resolve, reject }));
-    return made;
-  };
   const { default: nock } = await import("nock");
   nock.disableNetConnect();
   nock(origin).get("/items").reply(429, "", headers);
