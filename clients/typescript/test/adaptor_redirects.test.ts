@@ -159,7 +159,8 @@ test("axios keeps its proxy and the limit, also for redirects", async (t) => {
 
 test("a redirect of axios to HTTPS uses TLS in the tunnel of a proxy", async (t) => {
   const { url, port, server, answers } = await startPlatform(t);
-  answers.push(redirect(302, url.replace("http:", "https:")));
+  // axios passes the host to TLS as a name, which must not be an IP address.
+  answers.push(redirect(302, `https://localhost:${port}`));
   const adapter = throttledAdapter(new FakeTurnstile(), hourly(), http);
   const proxy = { protocol: "http", host: "127.0.0.1", port };
   const rejected = assert.rejects(axios.get(url, { adapter, proxy }));

@@ -42,7 +42,7 @@ def test_exit_handlers_run_when_tsx_gets_sigterm(project, client):
     "program",
     [
         "signal_exit.cjs signal-exit",
-        "signal_exit.cjs execa/node_modules/signal-exit",
+        "signal_exit.cjs signal-exit-3",
         "two_copies.cjs",
     ],
 )

@@ -123,9 +123,9 @@ def assert_pass(
 
 
 @each_release
-def test_each_exception_has_one_of_three_reasons(release: Release) -> None:
+def test_each_exception_has_one_of_four_reasons(release: Release) -> None:
     for line in release.listed("client_tests_left_out.txt"):
-        assert re.search(r"  # (private|text|corrected): \w", line), line
+        assert re.search(r"  # (private|text|corrected|runtime): \w", line), line
 
 
 @pytest.fixture

@@ -21,6 +21,9 @@ export interface Jobs {
   readonly reach: (state: "completed" | "failed" | "delayed", count: number) => Promise<void>;
 }
 
+/** A sandbox would inherit the flags of Node's test runner, with which it cannot start. */
+const SANDBOX = { workerForkOptions: { execArgv: [] }, workerThreadsOptions: { execArgv: [] } };
+
 /** Starts Redis in memory, and returns a queue in it. */
 export async function startJobs(t: TestContext): Promise<Jobs> {
   const [port = 0] = await freePorts(1);
@@ -44,7 +47,8 @@ export async function startJobs(t: TestContext): Promise<Jobs> {
     port,
     queue,
     work: (processor, options = {}) => {
-      const worker = new Worker("imports", processor, { connection, concurrency: 2, ...options });
+      const settings = { connection, concurrency: 2, ...SANDBOX, ...options };
+      const worker = new Worker("imports", processor, settings);
       workers.push(worker);
       return worker;
     },

@@ -16,7 +16,7 @@ const headers = { "retry-after": "600" };
 if (process.argv[2] === "msw") {
   const [{ http }, { setupServer }] = [await import("msw"), await import("msw/node")];
   const refuse = http.get(`${origin}/items`, () => new Response("", { status: 429, headers }));
-  setupServer(refuse).listen({ onUnhandledRequest: "error" });
+  setupServer(refuse).listen({ onUnhandledFrame: "error" });
 } else {
   const { default: nock } = await import("nock");
   nock.disableNetConnect();
