@@ -12,6 +12,7 @@ mod connect;
 mod origin;
 mod pool;
 mod proxy;
+mod stream_errors;
 
 pub(super) use self::connect::ConnectError;
 pub(super) use self::origin::Origin;

@@ -1,7 +1,6 @@
 //! Keeps connections for the next requests to the same server.
 
 use std::collections::HashMap;
-use std::error::Error as _;
 use std::fmt;
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -20,6 +19,7 @@ use tokio::task::JoinSet;
 
 use super::connect::{ConnectError, Connector, Protocol, Stream};
 use super::origin::Origin;
+use super::stream_errors::{is_refused, is_unopened};
 use crate::clock::{self, Clock};
 use crate::engine::base::time::Timestamp;
 use crate::events;
@@ -336,10 +336,11 @@ impl PooledConnection {
         })
     }
 
-    /// Whether a request was waiting for a free stream when the connection ended. hyper drops such
-    /// a request, and reports that as an error of its user.
+    /// Whether a request was waiting for a free stream when the connection ended. After an
+    /// unanswered ping, hyper drops such a request, and reports that as an error of its user.
     fn was_held_back(&self, error: &hyper::Error) -> bool {
-        matches!(self.sender, Sender::Http2(..)) && self.sender.is_closed() && error.is_user()
+        matches!(self.sender, Sender::Http2(..))
+            && (is_unopened(error) || (self.sender.is_closed() && error.is_user()))
     }
 
     /// Makes sure that the request is sent again on another connection.
@@ -358,16 +359,6 @@ impl PooledConnection {
             idle.put(&self.origin, self.sender);
         }
     }
-}
-
-/// Whether the server has declared that it has not processed a stream. h2 reports a GOAWAY only to
-/// the streams after the last one that it names, whatever its error code.
-fn is_refused(error: &hyper::Error) -> bool {
-    let cause = error.source().and_then(|cause| cause.downcast_ref::<h2::Error>());
-    cause.is_some_and(|cause| {
-        cause.is_remote()
-            && (cause.is_go_away() || cause.reason() == Some(h2::Reason::REFUSED_STREAM))
-    })
 }
 
 impl fmt::Debug for Pool {
