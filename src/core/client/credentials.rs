@@ -57,7 +57,8 @@ impl Credentials {
     /// # Errors
     /// [`ConnectError::Credentials`] if the token has invalid characters.
     pub fn with_token(mut self, token: &str) -> Result<Self, ConnectError> {
-        let value = HeaderValue::try_from(format!("Bearer {token}"));
+        // Only as bytes may a value have letters beyond ASCII.
+        let value = HeaderValue::from_bytes(format!("Bearer {token}").as_bytes());
         let mut value = value.map_err(|_| invalid_token())?;
         value.set_sensitive(true);
         self.authorization = Some(value);
@@ -108,5 +109,17 @@ fn invalid_token() -> ConnectError {
 impl Debug for Credentials {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         f.debug_struct("Credentials").finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_token_may_have_any_letters_but_no_line_break() {
+        let sent = Credentials::default().with_token("clé").unwrap().authorization.unwrap();
+        assert_eq!(sent.as_bytes(), "Bearer clé".as_bytes());
+        assert!(Credentials::default().with_token("a\nb").is_err());
     }
 }

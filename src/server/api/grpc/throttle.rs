@@ -333,7 +333,7 @@ mod tests {
 
     fn deadline(value: &'static str) -> Result<Option<Duration>, BadField> {
         let mut metadata = MetadataMap::new();
-        metadata.insert("grpc-timeout", value.parse().unwrap());
+        metadata.insert("grpc-timeout", value.as_bytes().try_into().unwrap());
         call_deadline(&metadata)
     }
 
