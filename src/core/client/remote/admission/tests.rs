@@ -10,7 +10,8 @@ const MAX: usize = 40;
 /// Calls arrive, are granted, refused and cancelled at random.
 #[test]
 fn the_places_go_to_the_best_calls_and_the_bound_holds() {
-    for seed in 0..20 {
+    let is_long = std::env::var("TURNSTILE_TEST_LONG").is_ok_and(|value| value == "1");
+    for seed in (0..20).step_by(if is_long { 1 } else { 5 }) {
         let mut random = StdRng::seed_from_u64(seed);
         let mut admission = SessionAdmission::new(Some(MAX));
         let mut now = Timestamp::ZERO;
