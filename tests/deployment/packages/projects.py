@@ -26,7 +26,8 @@ def run(
 def install_tool(package: str, folder: Path) -> Path:
     """Installs a package of npm into a new folder, and returns the folder of its commands."""
     folder.mkdir()
-    run([*NPM_INSTALL, "--prefix", folder, package], folder)
+    # The install script of pnpm puts its binary in place.
+    run([*NPM_INSTALL, "--ignore-scripts=false", "--prefix", folder, package], folder)
     return folder / "node_modules/.bin"
 
 
