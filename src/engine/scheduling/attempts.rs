@@ -34,9 +34,13 @@ pub const DEFERRAL_TIMEOUT: Duration = Duration::from_secs(5);
 /// comparison of clocks. A slower request ranks as if it had taken this time.
 const PROMPT_ARRIVAL: Duration = Duration::from_millis(20);
 
-/// A time is converted between clocks up to twice on its way to the owner, and each conversion may
-/// make the time later.
-const CONVERSION_ERROR: Duration = remote_clock::PRECISION.saturating_mul(2);
+/// The rank of a resent request whose time was converted from another clock.
+///
+/// The conversion may have made the time later. Still, the request must not fall behind the
+/// requests that were made just after it and that rank by their arrival.
+pub(crate) fn resent_rank(converted: Timestamp) -> Timestamp {
+    converted.saturating_sub(remote_clock::PRECISION)
+}
 
 /// The attempts for one acquire.
 #[derive(Debug, Clone)]
@@ -95,13 +99,11 @@ impl Attempts {
         let waited = u32::try_from(request.waited.as_millis()).unwrap_or(u32::MAX);
         let number = (u64::from(waited) << 32) | u64::from(self.sent);
         let has_waited = std::mem::replace(&mut self.has_waited, true);
-        let made_at = request.made_at.unwrap_or(self.began_at);
-        // A resent request must not fall behind the requests that were made just after it and that
-        // rank by their arrival.
         let ranks_by = if has_waited {
-            made_at.saturating_sub(CONVERSION_ERROR)
+            // Only a client's time was converted from another clock.
+            request.made_at.map_or(self.began_at, resent_rank)
         } else {
-            made_at + PROMPT_ARRIVAL
+            request.made_at.unwrap_or(self.began_at) + PROMPT_ARRIVAL
         };
         Message {
             ranks_by,
@@ -153,7 +155,7 @@ mod tests {
         let first = attempts.next(&here);
         let second = attempts.next(&here);
         assert_eq!((first.began_at, second.began_at), (None, Some(at(10))));
-        assert_eq!([first.ranks_by, second.ranks_by], [at(30), at(0)]);
+        assert_eq!([first.ranks_by, second.ranks_by], [at(30), at(10)]);
         let third = Attempts::new(&elsewhere, at(12)).next(&elsewhere);
         assert_eq!(third.began_at, Some(at(9)));
         for (older, newer) in [(first, second), (second, third)] {
@@ -171,6 +173,14 @@ mod tests {
         let made_at = Some(clock.local_time_of(nanos(100)));
         let resent = AcquireRequest { made_at, ..request(300, Patience::Endless) };
         assert!(Attempts::new(&resent, at(401)).next(&resent).ranks_by < younger_arrived_at);
+    }
+
+    /// The older request may hold a ticket, which keeps the time of its arrival.
+    #[test]
+    fn a_resent_request_of_this_process_ranks_behind_one_that_arrived_just_before_it_was_made() {
+        let older_arrived_at = at(100);
+        let resent = request(300, Patience::Endless);
+        assert!(Attempts::new(&resent, at(401)).next(&resent).ranks_by > older_arrived_at);
     }
 
     #[test]

@@ -19,6 +19,7 @@ use crate::base::fault::Fault;
 use crate::base::remote_clock::RemoteClock;
 use crate::base::time::Timestamp;
 use crate::model::grant::{CallReport, Epoch};
+use crate::scheduling::attempts::resent_rank;
 use crate::scheduling::queue::Patience;
 use crate::scheduling::throttle::Acquire;
 
@@ -206,12 +207,13 @@ impl<T, W, S> OwnerEnd<T, W, S> {
         let routed = &open.acquire;
         let local_time = |at: Timestamp| self.router_clock.local_time_of(at.as_nanos());
         let waited = routed.began_at.map(|at| now.saturating_since(local_time(at)));
+        let ranks_by = routed.ranks_by.map(local_time);
         Acquire {
             request: routed.id,
             terms: routed.terms.clone(),
             attempt: routed.attempt,
             waited: waited.unwrap_or_default(),
-            ranks_by: routed.ranks_by.map(local_time),
+            ranks_by: if waited.is_some() { ranks_by.map(resent_rank) } else { ranks_by },
             patience: open.patience,
             ticket: routed.ticket.clone(),
             reply,

@@ -85,6 +85,17 @@ fn each_message_means_one_thing_in_each_state() {
 }
 
 #[test]
+fn only_the_rank_of_a_resent_request_allows_for_an_error_of_the_routers_clock() {
+    let rank_of = |began_at| {
+        let mut end = End::new(at(0), 0);
+        let routed = RoutedAcquire { began_at, ranks_by: Some(at(100)), ..acquire(epoch(1)) };
+        let open = end.admit(at(400), epoch(1), 1, routed, ()).unwrap();
+        end.to_acquire(at(400), &open, ()).ranks_by
+    };
+    assert_eq!([rank_of(None), rank_of(Some(at(100)))], [Some(at(100)), Some(at(95))]);
+}
+
+#[test]
 fn a_slot_is_granted_once() {
     let [_, mut granted] = ends();
     assert!(granted.on_reply(1).is_none() && granted.on_reply(2).is_none());
