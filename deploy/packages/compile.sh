@@ -18,4 +18,7 @@ if [ "$(uname -s)" = Linux ]; then
             -Clink-arg=-Wl,-u,__nss_configure_lookup,-u,dlsym,-u,getrandom
     fi
 fi
+# The program is smaller, and takes less CPU time for a call. This is not in the profile, with which
+# users compile too, because the link needs 4 GB of memory.
+export CARGO_PROFILE_DIST_LTO=fat
 exec cargo rustc --profile dist --locked --features cli,kubernetes,jemalloc --bin turnstile "$@"
