@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
+use foldhash::fast::RandomState;
 use parking_lot::Mutex;
 
 use crate::clock::Clock;
@@ -30,7 +31,7 @@ struct State {
     all: LinkList,
     by_address: HashMap<String, Arc<Link>>,
     /// The links at which the last answer came from a node, or from a copy of that node.
-    by_node: HashMap<NodeId, LinkList>,
+    by_node: HashMap<NodeId, LinkList, RandomState>,
 }
 
 impl Links {

@@ -4,6 +4,8 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use foldhash::fast::FixedState;
+
 use crate::model::terms::Terms;
 
 /// How often a timestamp is sent while no acquire is open.
@@ -12,7 +14,7 @@ const IDLE_STAMP_INTERVAL: Duration = Duration::from_secs(1);
 /// The open requests of a router, by their numbers.
 #[derive(Debug)]
 pub struct RouterEnd<R> {
-    requests: HashMap<u64, R>,
+    requests: HashMap<u64, R, FixedState>,
     last_number: u64,
     /// The tightest delivery bound of all requests since the last time when none was open.
     tightest_bound: Option<Duration>,

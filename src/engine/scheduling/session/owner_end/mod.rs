@@ -13,6 +13,8 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
+use foldhash::fast::FixedState;
+
 use super::message::{RoutedAcquire, ToOwner};
 use super::presence::Presence;
 use crate::base::fault::Fault;
@@ -97,7 +99,7 @@ pub enum Replied<T> {
 /// is its slot.
 #[derive(Debug)]
 pub struct OwnerEnd<T, W, S> {
-    requests: HashMap<u64, Request<T, W, S>>,
+    requests: HashMap<u64, Request<T, W, S>, FixedState>,
     parked: BTreeMap<u64, Parked<T>>,
     router_clock: RemoteClock,
     presence: Arc<Presence>,
@@ -107,7 +109,7 @@ impl<T, W, S> OwnerEnd<T, W, S> {
     /// Creates the owner's end from the router's first timestamp.
     #[must_use]
     pub fn new(now: Timestamp, stamp_nanos: u64) -> Self {
-        let requests = HashMap::new();
+        let requests = HashMap::default();
         let parked = BTreeMap::new();
         let router_clock = RemoteClock::new(now, stamp_nanos);
         Self { requests, parked, router_clock, presence: Arc::new(Presence::new(now)) }
