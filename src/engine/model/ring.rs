@@ -5,9 +5,9 @@
 //! sorted members and never changed in place.
 
 use std::collections::BTreeMap;
-use std::hash::{Hash, Hasher};
+use std::hash::{BuildHasher as _, Hash, Hasher};
 
-use hashring::HashRing;
+use hashring::{DefaultHashBuilder, HashRing};
 
 use crate::model::grant::{Epoch, NodeId, ShardCount, ShardId};
 use crate::model::key::ConnectionKey;
@@ -48,26 +48,65 @@ impl Hash for HashedKey<'_> {
     }
 }
 
+/// The points of a ring in the order of their hashes, with an index.
+///
+/// A node finds the owner of each request, and the binary search of [`HashRing::get`] waits for
+/// memory at most of its steps. The index divides the hashes into equal sectors of about one point
+/// each, so that a search begins next to its result.
+#[derive(Debug, Clone, PartialEq)]
+struct IndexedPoints {
+    points: Box<[HashedPoint]>,
+    /// For each sector, the number of points in all previous sectors.
+    points_before: Box<[usize]>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+struct HashedPoint {
+    hash: u64,
+    shard: ShardId,
+}
+
+impl IndexedPoints {
+    fn of(ring: HashRing<Point>) -> Self {
+        let hashed = |point: Point| HashedPoint {
+            hash: DefaultHashBuilder.hash_one(point),
+            shard: point.shard,
+        };
+        let points: Box<[HashedPoint]> = ring.into_iter().map(hashed).collect();
+        let sectors = points.len();
+        let points_before = (0..sectors)
+            .map(|sector| points.partition_point(|point| sector_of(point.hash, sectors) < sector))
+            .collect();
+        Self { points, points_before }
+    }
+
+    /// The shard of the first point at or after `hash`. The last point is followed by the first.
+    fn shard_at(&self, hash: u64) -> Option<ShardId> {
+        let before = *self.points_before.get(sector_of(hash, self.points_before.len()))?;
+        let next = self.points.iter().skip(before).find(|point| point.hash >= hash);
+        next.or(self.points.first()).map(|point| point.shard)
+    }
+}
+
+/// The sector of a hash, in `0..sectors`. A greater hash never has a smaller sector.
+fn sector_of(hash: u64, sectors: usize) -> usize {
+    let scaled = (u128::from(hash) * sectors as u128) >> u64::BITS;
+    usize::try_from(scaled).unwrap_or(usize::MAX)
+}
+
 /// The ring of one epoch.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Ring {
     epoch: Epoch,
     members: BTreeMap<NodeId, ShardCount>,
-    points: HashRing<Point>,
+    points: IndexedPoints,
 }
 
 impl Ring {
     /// The ring of these members, each with its number of shards.
     #[must_use]
     pub fn new(epoch: Epoch, members: BTreeMap<NodeId, ShardCount>) -> Self {
-        let mut points = HashRing::new();
-        let all = members.iter().flat_map(|(&node, shards)| {
-            let shards = (0..shards.get()).map(move |index| ShardId { node, index });
-            shards.flat_map(|shard| {
-                (0..POINTS_PER_SHARD).map(move |replica| Point { shard, replica })
-            })
-        });
-        points.batch_add(all.collect());
+        let points = IndexedPoints::of(place_points(&members));
         Self { epoch, members, points }
     }
 
@@ -92,7 +131,7 @@ impl Ring {
     /// The shard that owns `key`; `None` if the ring has no members.
     #[must_use]
     pub fn owner(&self, key: &ConnectionKey) -> Option<ShardId> {
-        self.points.get(&HashedKey(key)).map(|point| point.shard)
+        self.points.shard_at(DefaultHashBuilder.hash_one(HashedKey(key)))
     }
 }
 
@@ -100,6 +139,17 @@ impl Default for Ring {
     fn default() -> Self {
         Self::new(Epoch::default(), BTreeMap::new())
     }
+}
+
+/// Places the points of all shards of these members on a ring.
+fn place_points(members: &BTreeMap<NodeId, ShardCount>) -> HashRing<Point> {
+    let mut points = HashRing::new();
+    let all = members.iter().flat_map(|(&node, shards)| {
+        let shards = (0..shards.get()).map(move |index| ShardId { node, index });
+        shards.flat_map(|shard| (0..POINTS_PER_SHARD).map(move |replica| Point { shard, replica }))
+    });
+    points.batch_add(all.collect());
+    points
 }
 
 #[cfg(test)]
@@ -145,6 +195,29 @@ mod tests {
     fn owners_never_change_between_versions() {
         let owners: Vec<String> = SIZES.iter().map(|&nodes| owners(nodes)).collect();
         assert_eq!(owners.join("\n"), GOLDEN.trim_end());
+    }
+
+    #[test]
+    fn the_index_finds_the_same_owners_as_a_search_of_all_points() {
+        for nodes in 0..6 {
+            let ring = ring(nodes);
+            let searched = place_points(ring.members());
+            for number in 0..5_000 {
+                let key = ConnectionKey::new("index", &number.to_string()).unwrap();
+                let expected = searched.get(&HashedKey(&key)).map(|point| point.shard);
+                assert_eq!(ring.owner(&key), expected, "{key} with {nodes} nodes");
+            }
+        }
+    }
+
+    #[test]
+    fn a_point_owns_its_own_hash_and_the_first_point_owns_the_hashes_after_the_last() {
+        let indexed = ring(3).points;
+        for point in &indexed.points {
+            assert_eq!(indexed.shard_at(point.hash), Some(point.shard));
+        }
+        let first = Some(indexed.points[0].shard);
+        assert_eq!([indexed.shard_at(0), indexed.shard_at(u64::MAX)], [first; 2]);
     }
 
     #[test]
