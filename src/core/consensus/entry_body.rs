@@ -13,14 +13,15 @@ use crate::engine::accounting::ledger::LedgerEntry;
 /// It is stored and sent as a plain [`LedgerEntry`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum EntryBody {
-    Decoded(LedgerEntry),
+    /// Shared, because openraft clones an entry for the log, for each follower and to apply it.
+    Decoded(Arc<LedgerEntry>),
     /// The whole entry of the log, of any kind. Only the state machine gets this form.
     Encoded(Arc<[u8]>),
 }
 
 impl From<LedgerEntry> for EntryBody {
     fn from(entry: LedgerEntry) -> Self {
-        Self::Decoded(entry)
+        Self::Decoded(Arc::new(entry))
     }
 }
 
@@ -35,7 +36,7 @@ impl Serialize for EntryBody {
 
 impl<'de> Deserialize<'de> for EntryBody {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        LedgerEntry::deserialize(deserializer).map(Self::Decoded)
+        LedgerEntry::deserialize(deserializer).map(Self::from)
     }
 }
 

@@ -170,7 +170,7 @@ impl RaftPeer {
     }
 
     async fn call(&self, message: RaftMessage, within: Duration) -> Result<RaftReply, CallError> {
-        let body = codec::encode(&message).map_err(|error| CallError::new(&error))?;
+        let body = codec::encode_commands(&message).map_err(|error| CallError::new(&error))?;
         let called = self.network.transport.call(self.target, CallKind::Raft, body, within).await;
         let body = called.map_err(|error| CallError::new(&error))?;
         codec::decode(&body).map_err(|error| CallError::new(&error))

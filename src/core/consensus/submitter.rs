@@ -140,7 +140,7 @@ impl Submitter {
         command: &Command,
     ) -> Result<CommandOutcome, CommitError> {
         let no_answer = || CommitError::NotLeader { leader: Some(leader) };
-        let body = codec::encode(command).map_err(|error| CommitError::Stopped {
+        let body = codec::encode_commands(command).map_err(|error| CommitError::Stopped {
             reason: StopReason::internal(error.to_string()),
         })?;
         match self.transport.call(leader, CallKind::Commit, body, COMMIT_TIMEOUT).await {

@@ -94,19 +94,32 @@ pub(crate) fn encode_with_prefix<T: Serialize>(
     first: &[u8],
     value: &T,
 ) -> Result<Vec<u8>, CodecError> {
-    encode_within(MAX_ENCODED_BYTES, first, value)
+    encode_within(MAX_ENCODED_BYTES, Format::OLDEST, first, value)
 }
 
+/// Like [`encode`] and with the same result, but faster for a value that needs the newest format,
+/// and slower for one that needs only the oldest. Nearly all commands of a busy cluster need the
+/// newest format, because they report calls.
+///
+/// # Errors
+/// The same as [`encode`].
+pub(crate) fn encode_commands<T: Serialize>(value: &T) -> Result<Vec<u8>, CodecError> {
+    encode_within(MAX_ENCODED_BYTES, Format::NEWEST, &[], value)
+}
+
+/// Only encoding a value shows which format the value needs. So the value is encoded again unless
+/// that format is the `expected` one.
 fn encode_within<T: Serialize>(
     limit: usize,
+    expected: Format,
     first: &[u8],
     value: &T,
 ) -> Result<Vec<u8>, CodecError> {
-    let mut format = Format::OLDEST;
+    let mut format = expected;
     // A part that a format leaves out may itself contain something of a still newer format.
     let bytes = loop {
         let (bytes, needed) = encode_in(format, first, value)?;
-        if needed <= format {
+        if needed == format {
             break bytes;
         }
         format = needed;
@@ -211,6 +224,7 @@ mod tests {
             (vec![Grown::Former(1, 0, 3), Grown::Added(4)], vec![9, 2, 0, 1, 0, 3, 1, 4]),
         ] {
             assert_eq!(encode(&values).expect("plain data encodes"), bytes);
+            assert_eq!(encode_commands(&values).expect("plain data encodes"), bytes);
             assert_eq!(decode::<Vec<Grown>>(&bytes).expect("own encoding"), values);
         }
     }
@@ -227,6 +241,7 @@ mod tests {
         let value = Outer(1, Inner(2, 3));
         let bytes = encode(&value).expect("plain data encodes");
         assert_eq!(bytes, [10, 1, 2, 3]);
+        assert_eq!(encode_commands(&value).expect("plain data encodes"), bytes);
         assert_eq!(decode::<Outer>(&bytes).expect("own encoding"), value);
     }
 
@@ -259,10 +274,10 @@ mod tests {
     fn a_value_that_is_too_long_is_not_encoded() {
         // 100 bytes of data and one byte of length.
         assert!(matches!(
-            encode_within(100, &[], &[7_u8; 100].as_slice()),
+            encode_within(100, Format::OLDEST, &[], &[7_u8; 100].as_slice()),
             Err(CodecError::TooLong { length: 101 })
         ));
-        assert!(encode_within(101, &[], &[7_u8; 100].as_slice()).is_ok());
+        assert!(encode_within(101, Format::OLDEST, &[], &[7_u8; 100].as_slice()).is_ok());
     }
 
     #[test]
