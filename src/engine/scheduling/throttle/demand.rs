@@ -39,9 +39,9 @@ pub(super) fn next_demand<T>(
 ) -> NextDemand {
     let mirror = supply.mirror_mut();
     waiting.refuse_oversized_head(mirror.limiter(), effects);
-    let niceness = waiting.queue().first().map(|first| first.terms.niceness).unwrap_or_default();
     // Absent waiters further behind are found when the slots are assigned.
-    if mirror.not_before_for(niceness) <= now.ledger
+    if let Some(first) = waiting.queue().first()
+        && mirror.not_before_for(first.terms.niceness) <= now.ledger
         && Cost::ONE.fits_in(mirror.available_for(now.ledger, Niceness::URGENT))
     {
         waiting.pass_over(now, mirror.delivery_bounds(slowest), supply, workers);
