@@ -23,6 +23,11 @@ const LONGEST_SLEEP: Duration = Duration::from_mins(15);
 /// The first in line looks again after this time, and the second after twice as long.
 const SLEEP_PER_POSITION: Duration = Duration::from_secs(30);
 
+/// A holder sleeps at least this long for each request ahead. Each look takes a worker, so the looks
+/// of a long queue would otherwise delay the jobs whose turn has come. With this bound, a queue of
+/// any length makes at most about 50 looks a second.
+const LEAST_SLEEP_PER_POSITION: Duration = Duration::from_millis(100);
+
 /// The beginning of each ticket. Its digit is the version of the layout.
 const PREFIX: &str = "t1";
 
@@ -77,13 +82,15 @@ impl Ticket {
     ///
     /// A pause may end, a limit may rise, and calls may use less than they have stated. A holder
     /// that sleeps no longer than it has waited is at most twice as late for that, and looks a
-    /// number of times that grows with the logarithm of its wait.
+    /// number of times that grows with the logarithm of its wait. Far back in a long queue, a holder
+    /// sleeps longer, because the order of the queue comes before its speed.
     #[doc(hidden)]
     #[must_use]
     pub fn look_after(&self, retry_after: Duration) -> Duration {
         let waited = self.due.saturating_sub(retry_after).saturating_since(self.since);
         let by_position = SLEEP_PER_POSITION.saturating_mul(self.ahead.saturating_add(1));
-        let longest = waited.clamp(FIRST_SLEEP, LONGEST_SLEEP).min(by_position);
+        let least = LEAST_SLEEP_PER_POSITION.saturating_mul(self.ahead);
+        let longest = waited.clamp(FIRST_SLEEP, LONGEST_SLEEP).min(by_position).max(least);
         // Jobs that arrive together would otherwise look together, and block their workers.
         let [.., checksum] = self.words();
         longest / 1000 * (600 + u32::try_from(checksum % 401).unwrap_or_default())
@@ -198,13 +205,21 @@ mod tests {
     }
 
     #[test]
-    fn a_holder_sleeps_no_longer_than_it_has_waited_or_its_position_allows() {
+    fn a_holder_sleeps_as_long_as_it_has_waited_within_the_bounds_of_its_position() {
         let secs = Duration::from_secs;
         let estimate = Duration::from_secs(7 * 3600);
         // Seconds waited, requests ahead, and the longest sleep.
-        for (waited, ahead, longest) in
-            [(0, 0, 5), (20, 0, 20), (600, 0, 30), (600, 1, 60), (600, 99, 600), (9999, 99, 900)]
-        {
+        for (waited, ahead, longest) in [
+            (0, 0, 5),
+            (20, 0, 20),
+            (600, 0, 30),
+            (600, 1, 60),
+            (600, 99, 600),
+            (9999, 99, 900),
+            (0, 50, 5),
+            (0, 2_000, 200),
+            (9999, 100_000, 10_000),
+        ] {
             let sleep_of = |number| {
                 let since = ticket().since;
                 let arrival = ArrivalNumber::from_wire(number);
@@ -218,6 +233,25 @@ mod tests {
             assert!((tenths(6)..tenths(7)).contains(least), "{waited} {ahead}: {least:?}");
             assert!((tenths(9)..=tenths(10)).contains(most), "{waited} {ahead}: {most:?}");
         }
+    }
+
+    #[test]
+    fn a_long_queue_makes_a_bounded_number_of_looks_in_each_minute() {
+        const MINUTES: usize = 180;
+        let due = ticket().since + Duration::from_hours(24);
+        let mut looks = [0; MINUTES];
+        for ahead in 0..100_000 {
+            let arrival = ArrivalNumber::from_wire(ahead.into());
+            let holder = Ticket { ahead, arrival, due, ..ticket() };
+            let sleep_at = |waited| holder.look_after(due.saturating_since(holder.since + waited));
+            let mut waited = sleep_at(Duration::ZERO);
+            while let Some(count) = looks.get_mut(usize::try_from(waited.as_secs() / 60).unwrap()) {
+                *count += 1;
+                waited += sleep_at(waited);
+            }
+        }
+        let busiest = looks.iter().max().unwrap();
+        assert!(*busiest <= 50 * 60, "{looks:?}");
     }
 
     #[test]

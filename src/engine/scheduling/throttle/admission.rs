@@ -4,7 +4,7 @@
 //! by the earlier time that its router states. `attempts` derives that time from when the
 //! request was made, so the request keeps its rank through late grants, resends and failovers.
 
-use super::deferral::redeem;
+use super::deferral::{inherit, redeem};
 use super::forecast::EstimateInput;
 use super::lanes::Lanes;
 use super::recent_grants::{PriorGrant, RecentGrants, SlotState};
@@ -76,9 +76,11 @@ impl<T> Admission<'_, T> {
         let requeued_at = self.sequence.arrival_at(now.local);
         let arrived_at = prior.map_or(wait_began_at, |prior| prior.arrived_at.min(wait_began_at));
         let arrival = earlier.unwrap_or(requeued_at);
+        let inherited = acquire.ticket.as_ref().and_then(|ticket| inherit(ticket, self.sequence));
         let waiter = acquire.into_waiter(arrived_at, arrival, requeued_at, self.sequence);
         if waiter.terms.job_call == JobCall::Look {
-            return self.effects.extend(self.waiting.look(now, waiter, self.supply, self.sequence));
+            let deferral = self.waiting.look(now, waiter, inherited, self.supply, self.sequence);
+            return self.effects.extend(deferral);
         }
         self.waiting.admit(now, waiter, self.supply);
     }

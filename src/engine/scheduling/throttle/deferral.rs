@@ -65,6 +65,25 @@ pub(super) fn redeem(
     Ok(QueuePosition::of(number_of(ticket, sequence), ticket.since))
 }
 
+/// The turn that a previous owner has estimated for the holder of a ticket.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct InheritedTurn {
+    pub due: LedgerTime,
+    /// The number of requests that were ahead.
+    pub ahead: usize,
+}
+
+/// The turn in a ticket of another owner.
+///
+/// This owner learns of the holders ahead only when they poll, so its own estimate would call the
+/// first holder that polls to the front. The inherited turn answers that one poll. By the next poll,
+/// most holders ahead have polled too.
+pub(super) fn inherit(ticket: &Ticket, sequence: &Sequence) -> Option<InheritedTurn> {
+    let ahead = usize::try_from(ticket.ahead).unwrap_or(usize::MAX);
+    let is_own = ticket.owner_generation == sequence.owner_generation();
+    (!is_own).then_some(InheritedTurn { due: ticket.due, ahead })
+}
+
 /// Gives a waiter the queue position of its ticket.
 pub(super) fn take_position<T>(waiter: &mut Waiter<T>, ticket: &Ticket, sequence: &Sequence) {
     waiter.arrival = number_of(ticket, sequence);

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use super::deferral::Span;
+use super::deferral::{InheritedTurn, Span};
 use super::following::Claim;
 use super::lanes::{AccountId, CONNECTION, Counting, Due, Lanes};
 use super::load::{Load, Loads};
@@ -165,7 +165,11 @@ impl<'a, T> Forecast<'a, T> {
     }
 
     /// When a waiter is due if it is deferred now, and what blocks the waiter.
-    pub(super) fn due(&self, waiter: &'a Waiter<T>) -> (Due, Blockage) {
+    pub(super) fn due(
+        &self,
+        waiter: &'a Waiter<T>,
+        inherited: Option<InheritedTurn>,
+    ) -> (Due, Blockage) {
         let now = self.now.ledger;
         let input = EstimateInput::new(&waiter.terms, waiter.position());
         let outlook = self.outlook(input, Counting::All, true);
@@ -179,14 +183,16 @@ impl<'a, T> Forecast<'a, T> {
         };
         let is_probing = self.stages(input).any(|stage| stage.mirror.is_probing(now));
         let at = if is_probing { at.max(now + RETRY_BEHIND_PROBE) } else { at };
+        let inherited = inherited.filter(|turn| turn.ahead > outlook.ahead && turn.due > at);
+        let at = inherited.map_or(at, |turn| turn.due);
+        let ahead = inherited.map_or(outlook.ahead, |turn| turn.ahead);
         let limits = self.stages(input).flat_map(|stage| stage.mirror.limiter().limits());
         let shortest =
             limits.filter(|limit| !limit.is_concurrent()).map(|limit| limit.window()).min();
         let span_of_calls =
             outlook.concurrency_slot.filter(|slot| slot.at == at).map(|slot| slot.span);
         let span = span_of_calls.unwrap_or(Span(shortest.unwrap_or_default()));
-        let due =
-            Due { at, expected: span.around(at), account: outlook.slowest, ahead: outlook.ahead };
+        let due = Due { at, expected: span.around(at), account: outlook.slowest, ahead };
         (due, outlook.stage.blocker(now, input.niceness))
     }
 

@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use super::deferral::TOLERANCE_FOR_HOLDERS;
+use super::deferral::{InheritedTurn, TOLERANCE_FOR_HOLDERS};
 use super::forecast::{Blockage, EstimateInput, Forecast};
 use super::lanes::{Lanes, has_capacity};
 use super::overtaking::Overtaking;
@@ -212,13 +212,14 @@ impl<T> WaitingRequests<T> {
         &mut self,
         now: Now,
         waiter: Waiter<T>,
+        inherited: Option<InheritedTurn>,
         supply: &mut SlotSupply,
         sequence: &Sequence,
     ) -> Option<Effect<T>> {
         let request = waiter.request;
         self.use_lanes(now, supply);
         self.queue.insert(waiter);
-        let deferral = self.defer(now, request, supply, sequence);
+        let deferral = self.defer(now, request, inherited, supply, sequence);
         self.sync_queue(now);
         deferral
     }
@@ -228,12 +229,13 @@ impl<T> WaitingRequests<T> {
         &mut self,
         now: Now,
         request: RequestId,
+        inherited: Option<InheritedTurn>,
         supply: &mut SlotSupply,
         sequence: &Sequence,
     ) -> Option<Effect<T>> {
         self.sync_queue(now);
         let (due, Blockage { blocked_by, scope }) =
-            self.forecast(now, supply).due(self.queue.get(request)?);
+            self.forecast(now, supply).due(self.queue.get(request)?, inherited);
         let retry_after = due.at.saturating_since(now.ledger);
         let mut waiter = self.queue.remove(request)?;
         // The request returns as a first call, because its job runs again.
@@ -284,7 +286,7 @@ impl<T> WaitingRequests<T> {
             let Some(request) = self.queue.expired(now.local) else { return true };
             match self.queue.get(request).map(|waiter| waiter.patience) {
                 Some(Patience::Defer(_)) => {
-                    effects.extend(self.defer(now, request, supply, sequence))
+                    effects.extend(self.defer(now, request, None, supply, sequence))
                 }
                 Some(Patience::MaxWait(_)) => self.refuse_now(now, vec![request], supply, effects),
                 _ => effects.extend(self.queue.remove(request).map(|waiter| {
@@ -326,7 +328,9 @@ impl<T> WaitingRequests<T> {
         let tries = requests.extract_if(.., is_try).collect();
         self.refuse_now(now, tries, supply, effects);
         effects.extend(
-            requests.into_iter().filter_map(|request| self.defer(now, request, supply, sequence)),
+            requests
+                .into_iter()
+                .filter_map(|request| self.defer(now, request, None, supply, sequence)),
         );
         self.sync_queue(now);
     }

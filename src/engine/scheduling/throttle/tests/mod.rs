@@ -1,6 +1,7 @@
 //! Tests of one connection, as tables of (millisecond, input, expected output). The connection is
 //! polled after each input, as its owner does.
 
+mod backlog;
 mod expired;
 mod headroom;
 mod late_workers;

@@ -223,6 +223,17 @@ fn a_look_takes_no_slot_and_finds_the_capacity_that_others_leave() {
 }
 
 #[test]
+fn another_owner_answers_one_look_by_the_ticket_if_it_does_not_know_the_holders_ahead() {
+    let (_, [first, _, third]) = with_three_holders();
+    let mut next = Owner::new();
+    next.sequence = Sequence::after(OwnerGeneration::new(9), 100);
+    let renewed = next.defers(5_000, of_job(JobCall::Look, Some(third), 3), 20_000);
+    assert_eq!(renewed.ahead, 2);
+    next.defers(5_000, of_job(JobCall::Look, Some(first), 1), 5_000);
+    next.defers(9_000, of_job(JobCall::Look, Some(renewed), 3), 9_000);
+}
+
+#[test]
 fn a_job_that_may_wait_until_it_would_return_waits_through_a_pause_without_an_end() {
     let mut owner = Owner::new();
     owner.step(0, In::PauseUntilResumed);
