@@ -20,7 +20,7 @@ PEERS_PYTHON := $(PEERS_BUILD)/python
 THROTTLECRAB_VERSION := 0.4.40
 THROTTLECRAB := $(PEERS_BUILD)/throttlecrab-$(THROTTLECRAB_VERSION)
 .PHONY: bench-peers
-bench-peers: toolchain $(if $(TURNSTILE_BIN),,target/dist/turnstile) $(PEERS_PYTHON)/installed $(THROTTLECRAB)/bin/throttlecrab-server ## Compare with Redis, nginx and other limiters, and draw target/peers.svg (ROUNDS=5 SECONDS=3 LOAD="256 callers" TURNSTILE_BIN=program BEFORE="one|two" BEFORE_PYTHON=folder)
+bench-peers: toolchain $(if $(TURNSTILE_BIN),,target/dist/turnstile) $(PEERS_PYTHON)/installed $(THROTTLECRAB)/bin/throttlecrab-server ## Compare with Redis, nginx and other limiters, and draw target/peers.svg (ROUNDS=5 MAX_ROUNDS=30 SECONDS=3 LOAD="256 callers" TURNSTILE_BIN=program BEFORE="one|two" BEFORE_PYTHON=folder)
 	@if command -v npm >/dev/null; then \
 		(cd clients/typescript && npm ci --silent && npm run --silent build) && \
 		npm install --silent --no-package-lock --prefix $(PEERS)/node; \

@@ -7,6 +7,9 @@
 //! The limiters take turns, so that a disturbance of the machine does not meet one of them only.
 //! A ratio is the median of the ratios in each round. Clients and servers share the processors.
 //!
+//! Single rounds differ by more than most changes of the code. So a row gets further rounds beside
+//! its former builds while the rounds do not show whether the row has become a tenth worse.
+//!
 //! [`load`] lists the rows, and [`options`] the variables that select them or add a former build.
 
 #![allow(clippy::disallowed_methods, reason = "a benchmark reads the clock")]
@@ -58,10 +61,13 @@ async fn compare() -> Result<(), Error> {
     let skipped = tools::skip_missing(&mut rows);
     skipped.iter().for_each(|notice| eprintln!("{notice}"));
     let mut report = Report::default();
-    for round in 1..=options.rounds {
+    for round in 1..=options.max_rounds {
+        if round > options.rounds {
+            rows.retain(|&row| report.is_undecided(row));
+        }
         for &row in rows.iter().filter(|row| round == 1 || !row.load.is_fleet()) {
             let name = format!("{}: {}", row.load.name, row.name());
-            eprint!("{CLEAR_LINE}round {round} of {}: {name}", options.rounds);
+            eprint!("{CLEAR_LINE}round {round} of {}: {name}", options.max_rounds);
             let sample =
                 measure(row, &options).await.map_err(|error| format!("{name}: {error}"))?;
             report.add(row, sample);

@@ -3,6 +3,7 @@
 //! | variable | meaning |
 //! |---|---|
 //! | `ROUNDS`, `SECONDS` | How often and how long each row is measured. A fleet runs once. |
+//! | `MAX_ROUNDS` | The most rounds of a row that may be a tenth worse than a former build. |
 //! | `LOAD`, `LIMITER` | The names of the rows to measure, separated by a vertical bar. |
 //! | `BEFORE` | Former `turnstile` programs, likewise. They take turns with the present one. |
 //! | `BEFORE_PYTHON` | The folders `clients/python` of former checkouts, in the same order. |
@@ -22,6 +23,8 @@ const PYTHON_CLIENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../clients/
 #[derive(Debug)]
 pub struct Options {
     pub rounds: u32,
+    /// At least `rounds`.
+    pub max_rounds: u32,
     pub duration: Duration,
     pub chart: Option<PathBuf>,
     program: PathBuf,
@@ -50,8 +53,10 @@ impl Options {
             path.metadata().map_err(|error| format!("{}: {error}", path.display()))?;
         }
         let limiters = LOADS.iter().flat_map(|load| load.limiters);
+        let rounds = number("ROUNDS", 5)?;
         Ok(Self {
-            rounds: number("ROUNDS", 5)?,
+            rounds,
+            max_rounds: number("MAX_ROUNDS", rounds)?.max(rounds),
             duration: Duration::from_secs(number("SECONDS", 3)?.into()),
             chart: arguments.next(),
             program,

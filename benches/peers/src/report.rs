@@ -1,7 +1,13 @@
 //! The samples of all rounds, and their medians.
 
-use crate::row::Row;
+use crate::row::{Row, Version};
 use crate::sample::{Figure, Sample};
+
+/// The part by which a row may be worse than a former build.
+const TOLERANCE: f64 = 0.1;
+
+/// The standard score below which 95 % of a normal distribution lie.
+const STANDARD_SCORE: f64 = 1.645;
 
 /// Each row with one sample for each round, in the order of the first round.
 #[derive(Debug, Default)]
@@ -11,8 +17,11 @@ pub struct Report(Vec<(Row, Vec<Sample>)>);
 #[derive(Debug, Clone, Copy)]
 pub struct Spread {
     pub median: f64,
-    pub least: f64,
-    pub most: f64,
+    /// The bounds of the median's 90 % confidence interval. With fewer than 8 rounds, they are the
+    /// least and the greatest value.
+    pub low: f64,
+    pub high: f64,
+    pub rounds: usize,
 }
 
 impl Report {
@@ -43,6 +52,15 @@ impl Report {
         })
     }
 
+    /// Whether more rounds are needed to tell if the present build of a row is worse than one of its
+    /// former builds by more than the tolerance.
+    pub fn is_undecided(&self, row: Row) -> bool {
+        let worst = if row.load.figure.is_worse(0.0) { 1.0 - TOLERANCE } else { 1.0 + TOLERANCE };
+        self.ratios(Row { version: Version::Now, ..row }).any(|(reference, spread)| {
+            reference.version != Version::Now && (spread.low..=spread.high).contains(&worst)
+        })
+    }
+
     fn values(&self, row: Row, figure: Figure) -> impl Iterator<Item = f64> {
         let entry = self.0.iter().find(|(known, _)| *known == row);
         entry.into_iter().flat_map(|(_, samples)| samples).map(move |sample| figure.of(sample))
@@ -53,8 +71,12 @@ impl Spread {
     fn of(values: impl Iterator<Item = f64>) -> Option<Self> {
         let mut values: Vec<f64> = values.collect();
         values.sort_by(f64::total_cmp);
-        let (&least, &most) = values.first().zip(values.last())?;
-        let median = values[(values.len() - 1) / 2].midpoint(values[values.len() / 2]);
-        Some(Self { median, least, most })
+        let rounds = values.len();
+        let last = rounds.checked_sub(1)?;
+        let median = values[last / 2].midpoint(values[rounds / 2]);
+        // The number of values below the true median is binomial, whatever their distribution.
+        let count = rounds as f64;
+        let outside = ((count - 1.0 - STANDARD_SCORE * count.sqrt()) / 2.0) as usize;
+        Some(Self { median, low: values[outside], high: values[last - outside], rounds })
     }
 }

@@ -17,7 +17,8 @@ impl fmt::Display for Table<'_> {
             line(f, load.name, figures, |figure| figure.heading().to_owned(), &ratio)?;
             for row in rows {
                 let cell = |figure: Figure| figure.format(self.0.median(row, figure));
-                let mut ratios = self.0.ratios(row).map(ratio_text);
+                let mut ratios =
+                    self.0.ratios(row).map(|(reference, spread)| ratio_text(reference, spread));
                 line(f, &row.name(), figures, cell, &ratios.next().unwrap_or_default())?;
                 ratios.try_for_each(|ratio| line(f, "", figures, |_| String::new(), &ratio))?;
             }
@@ -27,12 +28,12 @@ impl fmt::Display for Table<'_> {
     }
 }
 
-fn ratio_text((reference, Spread { median, least, most }): (Row, Spread)) -> String {
+fn ratio_text(reference: Row, Spread { median, low, high, rounds }: Spread) -> String {
     let name = match reference.version {
         Version::Now => reference.limiter.name().to_owned(),
         Version::Before(index) => format!("before {}", index + 1),
     };
-    format!("{median:.2} ({least:.2} to {most:.2}) × {name}")
+    format!("{median:.2} ({low:.2} to {high:.2}, n = {rounds}) × {name}")
 }
 
 fn line(
