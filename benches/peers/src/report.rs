@@ -52,8 +52,8 @@ impl Report {
         })
     }
 
-    /// Whether more rounds are needed to tell if the present build of a row is worse than one of its
-    /// former builds by more than the tolerance.
+    /// Whether more rounds are needed to tell if the present build of a row is worse than one of
+    /// its former builds by more than the tolerance.
     pub fn is_undecided(&self, row: Row) -> bool {
         let worst = if row.load.figure.is_worse(0.0) { 1.0 - TOLERANCE } else { 1.0 + TOLERANCE };
         self.ratios(Row { version: Version::Now, ..row }).any(|(reference, spread)| {

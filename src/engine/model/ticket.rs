@@ -23,9 +23,9 @@ const LONGEST_SLEEP: Duration = Duration::from_mins(15);
 /// The first in line looks again after this time, and the second after twice as long.
 const SLEEP_PER_POSITION: Duration = Duration::from_secs(30);
 
-/// A holder sleeps at least this long for each request ahead. Each look takes a worker, so the looks
-/// of a long queue would otherwise delay the jobs whose turn has come. With this bound, a queue of
-/// any length makes at most about 50 looks a second.
+/// A holder sleeps at least this long for each request ahead. Each look takes a worker, so the
+/// looks of a long queue would otherwise delay the jobs whose turn has come. With this bound, a
+/// queue of any length makes at most about 50 looks a second.
 const LEAST_SLEEP_PER_POSITION: Duration = Duration::from_millis(100);
 
 /// The beginning of each ticket. Its digit is the version of the layout.
@@ -82,8 +82,8 @@ impl Ticket {
     ///
     /// A pause may end, a limit may rise, and calls may use less than they have stated. A holder
     /// that sleeps no longer than it has waited is at most twice as late for that, and looks a
-    /// number of times that grows with the logarithm of its wait. Far back in a long queue, a holder
-    /// sleeps longer, because the order of the queue comes before its speed.
+    /// number of times that grows with the logarithm of its wait. Far back in a long queue, a
+    /// holder sleeps longer, because the order of the queue comes before its speed.
     #[doc(hidden)]
     #[must_use]
     pub fn look_after(&self, retry_after: Duration) -> Duration {

@@ -76,8 +76,8 @@ pub(super) struct InheritedTurn {
 /// The turn in a ticket of another owner.
 ///
 /// This owner learns of the holders ahead only when they poll, so its own estimate would call the
-/// first holder that polls to the front. The inherited turn answers that one poll. By the next poll,
-/// most holders ahead have polled too.
+/// first holder that polls to the front. The inherited turn answers that one poll. By the next
+/// poll, most holders ahead have polled too.
 pub(super) fn inherit(ticket: &Ticket, sequence: &Sequence) -> Option<InheritedTurn> {
     let ahead = usize::try_from(ticket.ahead).unwrap_or(usize::MAX);
     let is_own = ticket.owner_generation == sequence.owner_generation();

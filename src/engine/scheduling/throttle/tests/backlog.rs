@@ -103,7 +103,7 @@ impl Backlog {
                     self.defer(job, retry_after, *ticket);
                 }
                 Demands(_, most) => self.step(charged(most)),
-                other => panic!("{other:?}"),
+                other @ (Refuse(..) | Returns(_)) => panic!("{other:?}"),
             }
         }
     }
