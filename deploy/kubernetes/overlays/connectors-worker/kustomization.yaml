@@ -9,4 +9,4 @@ components:
 images:
   - name: turnstile
     newName: turnstile
-    newTag: 0.5.0
+    newTag: 0.6.0

@@ -17,7 +17,7 @@ checkpoint: true
 
 image:
   repository: turnstile
-  tag: 0.5.0
+  tag: 0.6.0
   pullPolicy: IfNotPresent
 
 # The names of two secrets: one with tls.crt, tls.key and ca.crt, as cert-manager makes it, and one
