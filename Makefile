@@ -7,7 +7,7 @@ SHELL := /bin/bash -eu -o pipefail
 export PATH := $(HOME)/.cargo/bin:$(PATH)
 
 # A file may use the variables of those before it.
-TOPICS := build tools rust_tests clients integrations smoke faults long lints generated benchmarks deprecated
+TOPICS := build tools rust_tests clients integrations smoke faults long lints generated benchmarks
 include $(TOPICS:%=.config/make/%.mk)
 
 DEMO_FLAGS ?=
@@ -152,4 +152,3 @@ help-all: ## List all targets, also those for faults, proofs and benchmarks
 	@echo
 	@echo "test-X is the short test of X, and test-X-long its long test: larger sizes, more seeds,"
 	@echo "other versions or bounds on time, on an idle machine. Some subjects have only one of them."
-	@echo "The previous names of targets still work: .config/make/deprecated.mk lists them."

@@ -12,12 +12,10 @@ LONG_SUBJECTS := rust clients-python clients-typescript sdks frameworks page \
 
 BEYOND_CI := $(WHOLE_SUITES) $(LONG_SUBJECTS:%=test-%-long)
 
-# FORMS selects some of these, by their current or their previous names.
-SELECTED = $(foreach name,$(FORMS),$(call current_name,$(name)))
-
+# FORMS selects some of these.
 .PHONY: known-tests
 known-tests:
-	@for target in $(SELECTED); do \
+	@for target in $(FORMS); do \
 		grep -q "^$$target:" $(MAKEFILE_LIST) || \
 			{ echo "make: '$$target' is not a long test: choose from $(BEYOND_CI)" >&2; exit 2; }; \
 	done
@@ -25,12 +23,12 @@ known-tests:
 run-long-tests release-check: export PATH := $(PATH):$(abspath target/programs/usr/sbin):$(abspath target/programs/usr/bin)
 
 # Each version has results of its own, so no release inherits those of the previous one.
-release_check = FORMS="$(SELECTED)" .config/make/release_check.sh $(1) target/release-check/$(VERSION) $(BEYOND_CI)
+release_check = FORMS="$(FORMS)" .config/make/release_check.sh $(1) target/release-check/$(VERSION) $(BEYOND_CI)
 
 # Each test has a make of its own, because some leave another binary in target/debug.
 .PHONY: run-long-tests
 run-long-tests: known-tests
-	@failed=; for target in $(or $(SELECTED),$(BEYOND_CI)); do \
+	@failed=; for target in $(or $(FORMS),$(BEYOND_CI)); do \
 		echo "=== make $$target"; \
 		$(MAKE) -j1 binary $$target || failed="$$failed $$target"; \
 	done; \

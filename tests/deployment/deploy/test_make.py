@@ -55,8 +55,8 @@ def described_targets() -> set[str]:
     return set(re.findall(r"^  make (\S+)", run("make", "help-all"), re.MULTILINE))
 
 
-def targets_of_test_long(*variables: str) -> list[str]:
-    printed = run("make", "--dry-run", "run-long-tests", "MAKE=true", *variables)
+def targets_of_test_long() -> list[str]:
+    printed = run("make", "--dry-run", "run-long-tests", "MAKE=true")
     return re.findall(r"^=== make (\S+)", printed, re.MULTILINE)
 
 
@@ -71,14 +71,6 @@ def test_the_tests_in_contributing_are_targets() -> None:
 def test_each_long_test_is_a_part_of_test_long() -> None:
     long = {target for target in described_targets() if re.fullmatch("test-.+-long", target)}
     assert long == {target for target in targets_of_test_long() if target.endswith("-long")}
-
-
-def test_a_previous_name_runs_its_target() -> None:
-    text = (ROOT / ".config/make/deprecated.mk").read_text()
-    renamed = dict(re.findall(r"^\t([\w-]+):(test-[\w-]+)", text, re.MULTILINE))
-    assert set(renamed.values()) <= described_targets()
-    assert targets_of_test_long(f"FORMS={' '.join(renamed)}") == list(renamed.values())
-    assert 'TURNSTILE_TEST_SEED="7"' in run("make", "--dry-run", "sim", "SEED=7")
 
 
 def test_logs_are_merged_by_time(tmp_path: Path) -> None:
