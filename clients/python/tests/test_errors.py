@@ -43,3 +43,7 @@ def test_errors_can_be_pickled_and_copied(error: TurnstileError) -> None:
         assert type(arrived) is type(error)
         assert str(arrived) == str(error)
         assert vars(arrived) == vars(error)
+
+
+def test_not_now_needs_only_the_time() -> None:
+    assert str(NotNow(1.5)) == "no slot now; retry after 1.500 s"

@@ -39,11 +39,6 @@ def test_follow_has_a_mapping_and_survives_copies(limit, mapping):
     assert RateLimit.of(mapping) == replace(limit) == pickle.loads(pickle.dumps(limit)) == limit
 
 
-def test_a_limit_without_follow_is_pickled_as_by_former_releases():
-    limits = RateLimit(1, 60), RateLimit(1, per="day"), RateLimit(max_concurrent=1)
-    assert [len(limit.__getstate__()) for limit in limits] == [7, 11, 11]
-
-
 def test_the_scopes_of_a_job_keep_follow():
     scope = {"name": "shop", "rateLimit": {**WINDOW, "follow": FULL_MAPPING}}
     (converted,) = JobScoping.of({"scopes": {"test": [scope]}}, "header").scopes["test"]

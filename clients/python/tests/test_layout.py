@@ -1,8 +1,6 @@
-"""Imports go in one direction, and the names of releases still resolve."""
+"""Imports go in one direction."""
 
 import ast
-import subprocess
-import sys
 from collections import defaultdict
 from graphlib import TopologicalSorter
 from pathlib import Path
@@ -33,14 +31,3 @@ def test_imports_have_no_cycle(depth):
         graph[importer[:depth]] |= {imported[:depth]} - {importer[:depth]}
     order = list(TopologicalSorter(graph).static_order())
     assert order.index(("errors",)) < order.index(("client",))
-
-
-def test_a_moved_module_is_the_same_under_its_released_name():
-    program = """
-import importlib, sys, turnstile
-assert "celery" not in sys.modules
-assert turnstile._link is turnstile._wire.link
-for old, new in turnstile._moved._MOVED.items():
-    assert importlib.import_module(f"turnstile.{old}") is sys.modules[f"turnstile.{new}"]
-"""
-    subprocess.run([sys.executable, "-c", program], check=True)

@@ -59,7 +59,7 @@ async def after_deferral(rig: Rig, body: Callable[[Call], object]) -> list[Any]:
     *details, envelope = await rig.temporal.data_converter.decode(
         pending.heartbeat_details.payloads
     )
-    # This is what former releases read.
+    # Temporal stores this form, so it must not change.
     assert envelope["attempt"] == 1
     assert isinstance(envelope["turnstileTickets"][f'["{rig.queue}", "busy"]'], str)
     return details

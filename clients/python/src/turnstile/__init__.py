@@ -6,9 +6,6 @@
 'response'
 """
 
-import typing as _typing
-
-from . import _moved
 from ._base.log import Logger
 from ._jobs.job import dismiss_deferral
 from .aio import AsyncTurnstile
@@ -54,10 +51,6 @@ from .permit import AsyncPermit, Permit, Reconciled, TokenCount
 from .reading import Reading
 from .throttling import AsyncThrottling, BlockingThrottling, OnUnreachable
 from .wrapping import wrap
-
-# A type checker would accept any misspelt name.
-if not _typing.TYPE_CHECKING:
-    __getattr__ = _moved.moved_module
 
 __all__ = [
     "Algorithm",

@@ -10,7 +10,6 @@ from numbers import Real
 from types import FunctionType
 from typing import Any
 
-from ._deprecated import UuidText, from_former_request_id
 from .errors import InvalidInput, WrongType
 
 NANOS = 1_000_000_000
@@ -162,8 +161,7 @@ def is_async(value: Any) -> bool:
 
 def request_id(field: str, value: object) -> str:
     """Checks a request id: a string of 1 to 256 bytes, or a UUID."""
-    value = from_former_request_id(value)
-    return UuidText(value) if isinstance(value, uuid.UUID) else text(field, value)
+    return str(value) if isinstance(value, uuid.UUID) else text(field, value)
 
 
 def mapping(field: str, value: object, kind: str, known: Iterable[str]) -> Mapping[str, object]:

@@ -7,7 +7,10 @@ repeat them.
 from __future__ import annotations
 
 import os
+import uuid
+from contextlib import suppress
 from dataclasses import dataclass
+from typing import Any
 
 from . import _check
 
@@ -25,6 +28,14 @@ class IdOptions:
     def __post_init__(self) -> None:
         _check.boolean("supersede", self.supersede)
         _check.boolean("uuid_ids", self.uuid_ids)
+
+
+def as_uuid(request_id: str) -> Any:
+    """The ``uuid.UUID`` whose text is this request id. Returns any other id unchanged."""
+    with suppress(ValueError):
+        if str(parsed := uuid.UUID(request_id)) == request_id:
+            return parsed
+    return request_id
 
 
 def new_ids() -> tuple[str, int]:

@@ -134,11 +134,8 @@ class SessionHandle:
         nodes, credentials, _ = self._target
         # A `logging.Logger` is pickled by its name. Other loggers may hold files or locks.
         logger = self._logger if isinstance(self._logger, logging.Logger) else None
-        arguments = (tuple(map(address_for_others, nodes)), credentials, logger)
-        if self._max_waiting != DEFAULT_MAX_WAITING:
-            return SessionHandle, (*arguments, None, self.ids, self._max_waiting)
-        # A process of a former release can read a client that has the default options.
-        return SessionHandle, arguments if self.ids == IdOptions() else (*arguments, None, self.ids)
+        addresses = tuple(map(address_for_others, nodes))
+        return SessionHandle, (addresses, credentials, logger, None, self.ids, self._max_waiting)
 
     def penalize(self, penalty: Penalty) -> None:
         """Pauses a connection or a scope: see :func:`~turnstile._penalty.penalize`."""

@@ -62,12 +62,6 @@ _LIMIT_KEYS = {
 
 _ARGUMENTS = {name: name for name in _LIMIT_KEYS}
 
-_FORMER_FIELDS = 7
-"""The number of fields that a limit with a window needs."""
-
-_FIELDS_BEFORE_FOLLOW = 11
-"""The number of fields that the other kinds need."""
-
 
 MAX_REMEMBERED_LIMITS = 1024
 """Connections with the same limits share an entry, so most programs need only a few."""
@@ -347,22 +341,13 @@ def _check_kind(path: str, names: Mapping[str, str], stated: Sequence[str]) -> N
             raise InvalidInput(path + names[name], "is set together with per: set one of them")
 
 
-def _limit_state(limit: RateLimit) -> list[object]:
-    """Pickles a limit. A former release can read one that needs no newer field."""
-    state = [getattr(limit, field.name) for field in fields(limit)]
-    if limit.follow is not None:
-        return state
-    return state[: _FORMER_FIELDS if limit.window_seconds else _FIELDS_BEFORE_FOLLOW]
-
-
 def _restore_limit(limit: RateLimit, state: list[object]) -> None:
     """Unpickles a limit. One from a former release, such as in a queued task, has fewer fields."""
     for field, value in zip_longest(fields(limit), state):
         object.__setattr__(limit, field.name, value)
 
 
-# Before Python 3.11.4, `dataclass` replaces methods of these names in the class.
-RateLimit.__getstate__ = _limit_state  # type: ignore[attr-defined]
+# Before Python 3.11.4, `dataclass` replaces a method of this name in the class.
 RateLimit.__setstate__ = _restore_limit  # type: ignore[attr-defined]
 
 RateLimitLike: TypeAlias = "RateLimit | Mapping[str, object]"

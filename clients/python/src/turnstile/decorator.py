@@ -12,7 +12,6 @@ from typing import Any, ParamSpec, Protocol, TypeAlias, TypeVar, overload
 
 from . import _check
 from ._default_handle import DefaultHandle
-from ._deprecated import gives_back_on_error
 from ._jobs.job import scoped
 from ._schedule import once_every
 from .client import Turnstile
@@ -94,7 +93,6 @@ def throttle(
     scopes: PerCall[Sequence[ScopeLike]] = None,
     fairness_key: PerCall[str] = None,
     fairness_weight: PerCall[int] = None,
-    release_on_error: bool = False,
 ) -> Decorator[None, None]: ...
 @overload
 def throttle(
@@ -111,7 +109,6 @@ def throttle(
     scopes: PerCall[Sequence[ScopeLike]] = None,
     fairness_key: PerCall[str] = None,
     fairness_weight: PerCall[int] = None,
-    release_on_error: bool = False,
 ) -> Decorator[Coroutine[Any, Any, U], U]: ...
 @overload
 def throttle(
@@ -128,7 +125,6 @@ def throttle(
     scopes: PerCall[Sequence[ScopeLike]] = None,
     fairness_key: PerCall[str] = None,
     fairness_weight: PerCall[int] = None,
-    release_on_error: bool = False,
 ) -> Decorator[U, U]: ...
 @overload
 def throttle(
@@ -145,7 +141,6 @@ def throttle(
     scopes: PerCall[Sequence[ScopeLike]] = None,
     fairness_key: PerCall[str] = None,
     fairness_weight: PerCall[int] = None,
-    release_on_error: bool = False,
 ) -> Decorator[U, U]: ...
 def throttle(
     name: str | None = None,
@@ -161,7 +156,6 @@ def throttle(
     scopes: PerCall[Sequence[ScopeLike]] = None,
     fairness_key: PerCall[str] = None,
     fairness_weight: PerCall[int] = None,
-    release_on_error: bool = False,
 ) -> Decorator[Any, Any]:
     """Limits how often a function starts, over all processes that use the same name and nodes.
 
@@ -196,7 +190,6 @@ def throttle(
         them for the arguments of a call.
     :param fairness_key: name of the tenant, or such a function.
     :param fairness_weight: size of the tenant's turns, or such a function.
-    :param release_on_error: deprecated: use ``give_back_on_error``.
     """
     if name is not None and key is not None:
         raise InvalidInput("key", "is set together with name: set one of them")
@@ -221,7 +214,7 @@ def throttle(
         limits,
         key,
         on_throttled,
-        gives_back_on_error(give_back_on_error, release_on_error),
+        give_back_on_error,
         fails_open(on_unreachable),
         client,
         _check_scoping(scopes, fairness_key, fairness_weight),

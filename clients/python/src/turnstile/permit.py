@@ -11,10 +11,10 @@ from typing import Protocol
 
 from . import _check
 from ._check import NANOS
-from ._deprecated import PermitAliases, ReconciledAliases, as_uuid, overage_of
 from ._holds.end import wait_written, written
 from ._holds.lease import CancelOnLoss, Lease
 from ._holds.nesting import OuterCall, name_of
+from ._ids import as_uuid
 from ._wire.messages import Grant
 from ._wire.report import Headers, Report, check_headers, check_readings, check_status, kept_headers
 from .connection import Connection
@@ -34,24 +34,14 @@ class TokenCount:
     output_tokens: int = 0
 
 
-@dataclass(frozen=True, slots=True, init=False)
-class Reconciled(ReconciledAliases[TokenCount]):
+@dataclass(frozen=True, slots=True)
+class Reconciled:
     """The result of a reconcile."""
 
     refunded: TokenCount
     """Tokens that no longer count: at most the estimate minus the usage."""
     overage: TokenCount
     """Tokens that count in addition to the estimate: the usage minus the estimate."""
-
-    def __init__(
-        self,
-        refunded: TokenCount,
-        overage: TokenCount | None = None,
-        *,
-        owed: TokenCount | None = None,
-    ) -> None:
-        object.__setattr__(self, "refunded", refunded)
-        object.__setattr__(self, "overage", overage_of(overage, owed))
 
 
 _UNCHANGED = Reconciled(TokenCount(), TokenCount())
@@ -123,7 +113,7 @@ class Slot(Protocol):
         """Same as :meth:`reconcile`, for asyncio."""
 
 
-class BasePermit(PermitAliases):
+class BasePermit:
     """The common part of :class:`Permit` and :class:`AsyncPermit`."""
 
     _lease: Lease | None = None

@@ -12,7 +12,6 @@ from types import TracebackType
 from typing import Any, Literal, TypeVar, cast
 
 from . import _check, _lazy
-from ._deprecated import FormerRequestId
 from ._holds.lease import Lease, from_text
 from ._jobs.job import adopt, current_job, scoped
 from ._wire.pending import PendingAcquire
@@ -29,7 +28,7 @@ OnUnreachable = Literal["closed", "open"]
 slot. If a node answers with an error, the try raises it in both cases.
 """
 
-RequestId = str | uuid.UUID | FormerRequestId
+RequestId = str | uuid.UUID
 """The id of a request: 1 to 256 bytes of UTF-8, such as the id of a workflow, or a UUID. A retry
 with the same id is not charged again. If the first call still waits, the retry takes its place, and
 the first call raises :class:`~turnstile.Superseded`.

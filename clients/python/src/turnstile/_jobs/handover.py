@@ -1,8 +1,8 @@
 """The state that one run of a job passes to the next run.
 
 The stored form is one JSON object. Each ticket is a string under the connection's key, and the rest
-is an object under ``"turnstile"``. Older releases read the tickets and ignore the rest. The stored
-names are released: ``"look"`` holds the poll target, and ``"stays"`` holds ``must_wait``.
+is an object under ``"turnstile"``. Brokers store this form, so its names must not change:
+``"look"`` holds the poll target, and ``"stays"`` holds ``must_wait``.
 """
 
 from __future__ import annotations
@@ -73,11 +73,6 @@ class Handover:
         self._granted = set(self._granted_before)
 
     @property
-    def stays(self) -> bool:
-        """An alias of :attr:`must_wait`, which released test suites read."""
-        return self.must_wait
-
-    @property
     def is_needed(self) -> bool:
         """Whether the handover has any state worth storing."""
         return bool(self.tickets or self._granted or self.next_must_wait or self.repeats_calls)
@@ -110,7 +105,7 @@ class Handover:
         if self.repeats_calls:
             state["repeats"] = True
         if self.poll_target is not None:
-            # The fourth item is unused, but the parser of the previous release requires four items.
+            # The fourth item is unused, but workers of 0.5.0 on the same queue require it.
             state["look"] = [
                 self.poll_target.lane,
                 list(self.poll_target.cost),

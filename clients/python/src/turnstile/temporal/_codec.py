@@ -24,9 +24,7 @@ from temporalio.worker import Worker
 from . import _niceness, _scoping
 
 _ENCODED_HEADER = "turnstile-scoping-encoded"
-"""The scoping header after encoding by a payload codec. The name differs, because older releases
-fail an activity permanently if the plain header is not JSON.
-"""
+"""The scoping header after encoding by a payload codec. Histories store this name."""
 
 
 class HeaderCodec:
