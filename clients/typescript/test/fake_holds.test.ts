@@ -104,6 +104,20 @@ const PERIODS = [
     "01-01T00:30",
     "01-01T01:30",
   ],
+  [
+    "a zone goes back by half an hour",
+    { per: "hour", timeZone: "Australia/Lord_Howe" },
+    "2027-04-03T13:10Z",
+    "04-03T14:00",
+    "04-03T15:30",
+  ],
+  [
+    "a day has no midnight",
+    { per: "day", timeZone: "America/Havana" },
+    "2027-03-13T20:00Z",
+    "03-14T05:00",
+    "03-15T04:00",
+  ],
 ] as const;
 
 for (const [name, period, start, ...expected] of PERIODS) {
@@ -129,8 +143,10 @@ test("pace spreads what is left of a quota over the time that is left", async ()
 });
 
 test("an unknown zone and a wrong date are refused", async () => {
-  const one = having({ requestCount: 1, per: "day", timeZone: "Mars/Olympus" });
   const error = { name: "InvalidRequestError", field: "rateLimits[0].timeZone" };
-  await assert.rejects(new FakeTurnstile().acquire(one), error);
+  for (const timeZone of ["Mars/Olympus", "+02:00", "2027-01-01T00:00Z"]) {
+    const one = having({ requestCount: 1, per: "day", timeZone });
+    await assert.rejects(new FakeTurnstile().acquire(one), error);
+  }
   assert.throws(() => new FakeTurnstile({ startsAt: new Date("soon") }), /startsAt/);
 });

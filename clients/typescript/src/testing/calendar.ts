@@ -1,24 +1,9 @@
-/** The periods of calendar quotas by the fake clock. `Intl` knows the zones and summer time. */
+/** The periods of calendar quotas by the fake clock. */
 import type { Period } from "../connection.js";
 import { throttleError } from "../errors.js";
 import type { ParsedCalendar } from "../arguments/rate_limits.js";
 
 const MILLISECOND = 1_000_000n;
-const HOUR_SECONDS = 3600;
-
-/** More than the longest period of each kind. */
-const SEARCH_SECONDS: Readonly<Record<Period, number>> = {
-  hour: 2 * HOUR_SECONDS,
-  day: 49 * HOUR_SECONDS,
-  month: 33 * 24 * HOUR_SECONDS,
-};
-
-/** What tells a period from its neighbours. The offset does for the hour that a zone repeats. */
-const NAMES: Readonly<Record<Period, Intl.DateTimeFormatOptions>> = {
-  hour: { day: "numeric", hour: "numeric", timeZoneName: "longOffset" },
-  day: { month: "numeric", day: "numeric" },
-  month: { year: "numeric", month: "numeric" },
-};
 
 /** A half-open period, in nanoseconds of the fake clock. */
 export interface Bounds {
@@ -61,30 +46,34 @@ export class Calendar {
     const key = `${per} ${timeZone}`;
     const last = this.#found.get(key);
     if (last !== undefined && last.start <= at && at < last.end) return last;
-    // Newer versions of `Intl` also accept offsets, which nodes do not.
-    if (/^[+-]/.test(timeZone)) throw new RangeError("an offset is not a zone");
-    const format = new Intl.DateTimeFormat("en-US", { ...NAMES[per], timeZone });
-    const second = Math.floor(this.dateAt(at).getTime() / 1000);
-    const name = format.format(second * 1000);
-    const isInside = (other: number) => format.format(other * 1000) === name;
-    const search = SEARCH_SECONDS[per];
-    const clockAt = (other: number) => BigInt(other * 1000 - this.#originMs) * MILLISECOND;
-    const bounds = {
-      start: clockAt(firstOf(second - search, second, isInside)),
-      end: clockAt(firstOf(second, second + search, (other) => !isInside(other))),
-    };
+    // `Temporal` also accepts offsets and timestamps, which nodes do not.
+    if (!/^[a-z]/i.test(timeZone)) throw new RangeError("only a name is a zone");
+    const origin = BigInt(this.#originMs) * MILLISECOND;
+    const [start, end] = periodOf(per, new Temporal.ZonedDateTime(origin + at, timeZone));
+    const bounds = { start: start.epochNanoseconds - origin, end: end.epochNanoseconds - origin };
     this.#found.set(key, bounds);
     return bounds;
   }
 }
 
-/** Bisects for the first second that matches. `after` does not match, and `upTo` does. */
-function firstOf(after: number, upTo: number, matches: (second: number) => boolean): number {
-  let [low, high] = [after, upTo];
-  while (high - low > 1) {
-    const middle = Math.floor((low + high) / 2);
-    if (matches(middle)) high = middle;
-    else low = middle;
-  }
-  return high;
+type Interval = readonly [start: Temporal.ZonedDateTime, end: Temporal.ZonedDateTime];
+
+function periodOf(per: Period, time: Temporal.ZonedDateTime): Interval {
+  if (per === "hour") return hourOf(time);
+  const today = time.toPlainDate();
+  const first = per === "day" ? today : today.with({ day: 1 });
+  const next = first.add(per === "day" ? { days: 1 } : { months: 1 });
+  const end = next.toZonedDateTime(time.timeZoneId);
+  // A zone that goes back across midnight has this date a second time.
+  if (end.epochNanoseconds <= time.epochNanoseconds) return hourOf(time);
+  return [first.toZonedDateTime(time.timeZoneId), end];
+}
+
+/** The hour that is repeated at the end of summer time is two periods. */
+function hourOf(time: Temporal.ZonedDateTime): Interval {
+  const minute = time.round({ smallestUnit: "minute", roundingMode: "floor" });
+  const start = minute.subtract({ minutes: minute.minute });
+  const end = start.add({ hours: 1 });
+  // An offset can change by half an hour.
+  return [start.subtract({ minutes: start.minute }), end.add({ minutes: (60 - end.minute) % 60 })];
 }
