@@ -1,11 +1,13 @@
-import type { SecureContextOptions } from "node:tls";
+import { X509Certificate } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { createSecureContext, type SecureContextOptions } from "node:tls";
 
 import { parseOptions } from "./arguments/request.js";
-import { readPem, variable } from "./base/spelling.js";
+import { expandHome, variable } from "./base/spelling.js";
 
 /**
  * What a client shows to nodes that serve only known callers, and how it recognises them. The files
- * are in PEM format. They are read again for each connection, so they may be replaced.
+ * are in PEM format and in UTF-8. They are read again for each connection, so they may be replaced.
  */
 export interface Credentials {
   /** The token of this caller. */
@@ -70,9 +72,36 @@ export class Identity {
     for (const [option, name] of Object.entries(FILES)) {
       const file = this.#credentials[name];
       if (file === undefined) continue;
-      options[option as keyof typeof FILES] = readPem(`credentials.${name}`, file);
+      addFile(options, option as keyof typeof FILES, file);
     }
     return options;
+  }
+}
+
+/**
+ * Adds the text of a PEM file to `options`.
+ *
+ * @throws Error if the file cannot be read or used. The message has nothing of its content.
+ */
+function addFile(options: SecureContextOptions, option: keyof typeof FILES, path: string): void {
+  const field = `credentials.${FILES[option]}`;
+  if (path.includes("-----BEGIN")) {
+    throw new RangeError(`${field} must be the path of a file, and not the content of one`);
+  }
+  const bytes = readFileSync(expandHome(path));
+  try {
+    const text = new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+    options[option] = text;
+    // A secure context ignores a CA that it cannot parse.
+    if (option === "ca") new X509Certificate(text);
+    else createSecureContext(options);
+  } catch (cause) {
+    const content = option === "key" ? "the unencrypted key of tlsCert" : "certificates";
+    throw new RangeError(
+      `${field} is ${JSON.stringify(path)}, which cannot be used (${(cause as Error).message}): ` +
+        `the file must have ${content} in PEM format, saved as UTF-8`,
+      { cause },
+    );
   }
 }
 

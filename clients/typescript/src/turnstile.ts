@@ -183,6 +183,13 @@ export class Turnstile extends Throttler {
     };
     const listen = String(flags["listen"] ?? variable("TURNSTILE_LISTEN")).trim();
     const node = await OwnNode.start(options, listen);
+    try {
+      // Only the node's address shows whether the client needs its files for TLS.
+      new Identity(undefined, [await node.address()]);
+    } catch (error) {
+      await node.close();
+      throw error;
+    }
     if (!["peers", "peerListen", "config"].some((name) => hasSetting(settings, name)))
       options.log.warn("TURNSTILE_NO_PEERS", NO_PEERS);
     const turnstile = new Turnstile({ nodes: [node.name], logger, maxWaiting });

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
-import { writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 
+import { Identity } from "../src/credentials.js";
 import { AllocationClient, Turnstile } from "../src/index.js";
-import { folder, run, startNode, TURNSTILE } from "./support/processes.js";
+import { folder, run, setVariables, startNode, TURNSTILE } from "./support/processes.js";
 
 const connection = {
   platform: "test",
@@ -12,18 +13,23 @@ const connection = {
   rateLimit: { requestCount: 100, windowSeconds: 1 },
 };
 
-test("a client has the credentials of its environment", async (t) => {
-  const home = await folder(t);
-  const [cert, key, access] = ["cert", "key", "access"].map((name) => join(home, name)) as [
-    string,
-    string,
-    string,
-  ];
+const NODES = ["https://127.0.0.1:1"];
+
+/** Creates a certificate for 127.0.0.1 and its key in a folder. Returns their paths. */
+async function certify(home: string, name = "node"): Promise<{ cert: string; key: string }> {
+  const [cert, key] = [join(home, `${name}.crt`), join(home, `${name}.key`)];
   const curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"];
-  const names = ["-subj", "/CN=node", "-addext", "subjectAltName=IP:127.0.0.1"];
+  const names = ["-subj", `/CN=${name}`, "-addext", "subjectAltName=IP:127.0.0.1"];
   // It is its own CA. The node's own commands refuse a CA as a server.
   names.push("-addext", "basicConstraints=critical,CA:FALSE");
   await run("openssl", ["req", "-x509", ...curve, "-keyout", key, "-out", cert, ...names]);
+  return { cert, key };
+}
+
+test("a client has the credentials of its environment", async (t) => {
+  const home = await folder(t);
+  const { cert, key } = await certify(home);
+  const access = join(home, "access");
   const { stdout } = await run(TURNSTILE, ["token", "operator", "tests"]);
   const [, token = "", , line = ""] = stdout.split("\n");
   await writeFile(access, line.trim());
@@ -83,4 +89,47 @@ test("invalid credentials are refused before a call", () => {
   assert.throws(client({ tlsCa: 1 }), /credentials.tlsCa must be a string/);
   assert.throws(client({ cert: "a" }), /cert/);
   assert.throws(client({ tlsCa: "/missing" }, "https://127.0.0.1:1"), /ENOENT.*missing/);
+});
+
+test("a bundle may have byte order marks and Windows line ends", async (t) => {
+  const home = await folder(t);
+  const [other, own] = [await certify(home, "other"), await certify(home)];
+  const texts = await Promise.all([other, own].map(({ cert }) => readFile(cert, "utf8")));
+  const saved = texts.map((text) => `\ufeff${text.replaceAll("\n", "\r\n")}`);
+  await writeFile(join(home, "ca.pem"), saved.join(""));
+  const node = await startNode(t, undefined, ["--tls-cert", own.cert, "--tls-key", own.key]);
+  setVariables(t, { HOME: home });
+  const credentials = { tlsCa: "~/ca.pem" };
+  await using turnstile = new Turnstile({ nodes: [`https://${node.address}`], credentials });
+  assert.equal(await turnstile.throttle(connection, () => "called"), "called");
+});
+
+test("the error for a file that cannot be used has the cause, and no content", async (t) => {
+  const home = await folder(t);
+  const [{ cert, key }, other] = [await certify(home), await certify(home, "other")];
+  const keyText = await readFile(key, "utf8");
+  const [wide, encrypted] = [join(home, "wide"), join(home, "encrypted")];
+  await writeFile(wide, `\ufeff${keyText}`, "utf16le");
+  await run("openssl", ["pkey", "-in", key, "-aes128", "-passout", "pass:x", "-out", encrypted]);
+  for (const [credentials, expected] of [
+    [{ tlsKey: keyText }, /^credentials.tlsKey must be the path of a file, and not the content/],
+    [{ tlsKey: wide }, /^credentials.tlsKey is ".*wide", .*not valid for encoding utf-8.*UTF-8$/],
+    [{ tlsKey: encrypted }, /^credentials.tlsKey is .*bad decrypt.*the unencrypted key/],
+    [{ tlsCert: cert, tlsKey: other.key }, /^credentials.tlsKey is .*key values mismatch/],
+    [{ tlsCert: key }, /^credentials.tlsCert is .*no start line.*must have certificates/],
+    [{ tlsCa: key }, /^credentials.tlsCa is .*no start line.*must have certificates/],
+  ] as const) {
+    assert.throws(
+      () => new Identity(credentials, NODES),
+      ({ message }: Error) =>
+        expected.test(message) && !message.includes(keyText.split("\n")[1] ?? ""),
+    );
+  }
+});
+
+test("the client of an embedded node with TLS reports a file that it cannot use", async (t) => {
+  const { cert, key } = await certify(await folder(t));
+  setVariables(t, { TURNSTILE_TLS_CA: key });
+  const started = Turnstile.embedded({ tlsCa: cert, tlsCert: cert, tlsKey: key });
+  await assert.rejects(started, /credentials.tlsCa is .*no start line/);
 });
