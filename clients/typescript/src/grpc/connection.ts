@@ -24,6 +24,7 @@ import {
 } from "../wire/faults.js";
 import { timeouts } from "../base/timeouts.js";
 import { SILENCE_STEPS, startAnswerTimer } from "../base/timers.js";
+import { USER_AGENT } from "../base/user_agent.js";
 import { unmocked } from "../wire/unmocked.js";
 import { FrameReader, frame } from "./frames.js";
 import { GrpcError, statusIn } from "./status.js";
@@ -124,6 +125,7 @@ export class GrpcConnection implements Unused {
       [constants.HTTP2_HEADER_PATH]: path,
       [constants.HTTP2_HEADER_CONTENT_TYPE]: "application/grpc",
       [constants.HTTP2_HEADER_TE]: "trailers",
+      [constants.HTTP2_HEADER_USER_AGENT]: USER_AGENT,
       ...this.#headers,
       ...headers,
     });

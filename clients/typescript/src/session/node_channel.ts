@@ -10,9 +10,9 @@ import {
   EndHoldRequestSchema,
   ExplainRequestSchema,
   ExplainResponseSchema,
+  GiveBackRequestSchema,
   ReconcileRequestSchema,
   ReconcileResponseSchema,
-  ReleaseRequestSchema,
   RenewRequestSchema,
   RenewResponseSchema,
   type ExplainResponse,
@@ -58,10 +58,9 @@ export class NodeChannel {
     return this.#connect().stream(`${SERVICE}/Session`, listener, headers);
   }
 
-  /** Calls `Release`, because nodes of former releases do not know the name `GiveBack`. */
   async giveBack(permit: Uint8Array, withinMs: number): Promise<void> {
-    const request = create(ReleaseRequestSchema, { permit });
-    await this.#call("Release", toBinary(ReleaseRequestSchema, request), withinMs);
+    const request = create(GiveBackRequestSchema, { permit });
+    await this.#call("GiveBack", toBinary(GiveBackRequestSchema, request), withinMs);
   }
 
   async reconcile(permit: Uint8Array, usage: Usage, withinMs: number): Promise<ReconcileResponse> {
@@ -100,7 +99,7 @@ export class NodeChannel {
     }
   }
 
-  /** Returns why a request waits. Nodes of former releases report no cause. */
+  /** Returns why a request waits. */
   async explain(
     { platform, connection }: ConnectionKey,
     requestId: string,

@@ -14,6 +14,7 @@ import { detached } from "../base/context.js";
 import { splitScheme, type Identity } from "../credentials.js";
 import { faultOfConnection } from "./faults.js";
 import { startAnswerTimer } from "../base/timers.js";
+import { USER_AGENT } from "../base/user_agent.js";
 import { unmocked } from "./unmocked.js";
 
 interface HttpAnswer {
@@ -51,7 +52,7 @@ export async function callHttp(
     authority,
     method,
     path,
-    headers: { "content-type": "application/json", ...identity.headers },
+    headers: { "content-type": "application/json", "user-agent": USER_AGENT, ...identity.headers },
     tls: scheme === "https" ? identity.tls : undefined,
     content: body === undefined ? undefined : JSON.stringify(body),
     signal: timeout.signal,
