@@ -141,8 +141,8 @@ function effectOfKind(limit, same) {
   switch (kindOf(limit)) {
     case "concurrent":
       return (
-        "Calls that are already in flight take no place. Callers must renew and end their " +
-        "holds, which clients of 0.1.0 do not."
+        "Calls that are already in flight take no place. " +
+        "Callers must renew and end their holds."
       );
     case "bucket":
       return "A bucket can pass almost twice its count in one window: a burst, then the refill.";
