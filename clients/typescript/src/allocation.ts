@@ -244,11 +244,7 @@ export class AllocationClient {
   }
 
   async #unregister(): Promise<boolean> {
-    let { status } = await this.#reportEnd(this.#token);
-    if (status === 404 && this.#error instanceof ClosedError) {
-      // Nodes of former releases can only remove the latest run.
-      ({ status } = await this.#send("DELETE", this.#path));
-    }
+    const { status } = await this.#reportEnd(this.#token);
     return status < 300;
   }
 

@@ -1,5 +1,3 @@
-import type { ByOption } from "./type_options.js";
-
 /** The quantity that a limit counts. */
 export type Dimension = "units" | "tokens" | "input_tokens" | "output_tokens";
 
@@ -186,16 +184,7 @@ export interface PenalizeOptions {
   wholeConnection?: boolean | undefined;
 }
 
-interface Priority {
-  /**
-   * Priority: requests with lower niceness are served first. An integer, 0 to 4,294,967,295.
-   * Default: 0.
-   */
-  niceness?: number | undefined;
-}
-
-interface ConnectionBase
-  extends Tenant, ByOption<"optionalNiceness", Priority, { niceness: number }> {
+interface ConnectionBase extends Tenant {
   /** Name of the platform, such as `"slack"`; 1 to 256 bytes of UTF-8 without NUL. */
   platform: string;
   /**
@@ -203,8 +192,13 @@ interface ConnectionBase
    * without NUL.
    */
   connection: string;
+  /**
+   * Priority: requests with lower niceness are served first. An integer, 0 to 4,294,967,295.
+   * Default: 0.
+   */
+  niceness?: number | undefined;
   /** The scopes of all calls on the connection, as `Scoping` describes them. */
-  scopes?: ByOption<"connectionScopes", Scoping["scopes"], unknown>;
+  scopes?: Scoping["scopes"];
 }
 
 /** A connection with one limit. */

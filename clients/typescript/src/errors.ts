@@ -84,7 +84,7 @@ export class DeferredError extends NotNowError {
   declare readonly retryAfterSeconds: number;
   /**
    * Seconds after which that estimate is too old to sleep on, because a pause may end or a limit
-   * may rise. Not set by the fake, and by nodes of former releases.
+   * may rise. Not set by the fake.
    */
   readonly lookAfterSeconds: number | undefined;
 
@@ -186,12 +186,6 @@ for (const [name, kind] of Object.entries({
   UnavailableError,
 })) {
   Object.defineProperty(kind, "name", { value: name });
-}
-
-/** Creates the error for a node that does not know a feature. */
-export function upgradeNeeded(feature = "scopes and fairness keys"): ThrottleError {
-  const message = `the node runs a release without ${feature}: upgrade all nodes`;
-  return throttleError(message, { code: "FAILED_PRECONDITION", reason: "UPGRADE_NEEDED" });
 }
 
 /** Creates an error of the class that matches its code and reason. */

@@ -65,5 +65,4 @@ export type { Logger } from "./base/log.js";
 export type { Observation, ObserveOptions, Reading } from "./observation.js";
 export type { Permit, PermitOrder, Reconciled, ReconcileOptions, TokenCount } from "./permit.js";
 export { Throttler, type TryThrottleOptions } from "./throttler.js";
-export type { TypeOptions } from "./type_options.js";
 export { Turnstile, type NodeSettings, type TurnstileOptions } from "./turnstile.js";

@@ -1,13 +1,12 @@
 /// <reference types="node" preserve="true" />
 import type { Usage } from "./connection.js";
-import type { PermitAliases, PermitOrderAliases, ReconciledAliases } from "./deprecated.js";
 import type { Hold } from "./hold.js";
 
 /**
  * The position of a permit in the order of its connection. The numbers share one counter, so they
  * compare with each other and between permits of the same `ownerGeneration`.
  */
-export interface PermitOrder extends PermitOrderAliases {
+export interface PermitOrder {
   /** Id of the owner generation that issued the numbers: 16 hexadecimal digits. */
   readonly ownerGeneration: string;
   /** Sequence number of the request's arrival at the owner of the connection. */
@@ -32,7 +31,7 @@ export interface TokenCount {
 }
 
 /** The result of `reconcile`. */
-export interface Reconciled extends ReconciledAliases {
+export interface Reconciled {
   /** Tokens that were estimated and not used. They are free again. */
   readonly refunded: TokenCount;
   /** Tokens that were used beyond the estimate. They count from now on. */
@@ -50,7 +49,7 @@ export interface ReconcileOptions {
  * an `await using` block. A permit that is never ended costs its slot. If it has a hold, it also
  * keeps its places until it is garbage-collected.
  */
-export interface Permit extends AsyncDisposable, PermitAliases {
+export interface Permit extends AsyncDisposable {
   /** Id of the request: the caller's own, or a random UUID. */
   readonly requestId: string;
   /** Time that the request waited, in seconds. */

@@ -8,7 +8,6 @@ import type {
 } from "./connection.js";
 import { bindToCaller, detached } from "./base/context.js";
 import { holdForCaller, permitForCaller } from "./calls/dropped.js";
-import { throttleError } from "./errors.js";
 import { parsePermitText, type Hold } from "./hold.js";
 import { currentJob } from "./jobs/job.js";
 import type { Sender } from "./jobs/worker_lanes.js";
@@ -73,11 +72,7 @@ export abstract class Throttler implements AsyncDisposable {
   protected abstract pause(key: ConnectionKey, seconds: number): Promise<void>;
 
   /** Renews the hold of a permit, and keeps renewing it. */
-  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- only subclasses have holds
-  protected adoptHold(_token: Uint8Array): Promise<Hold> {
-    const details = { code: "UNIMPLEMENTED", reason: "UNIMPLEMENTED" } as const;
-    return Promise.reject(throttleError("this client cannot take holds over", details));
-  }
+  protected abstract adoptHold(token: Uint8Array): Promise<Hold>;
 
   /**
    * Takes over a hold by the text that `handOn` has returned, in any process. The client renews it

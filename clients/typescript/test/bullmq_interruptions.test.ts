@@ -326,7 +326,7 @@ test("a closed client delays a job, unless the worker goes on with it", WITH_RED
   assert.ok(attemptsStarted > 1, "the job was not delayed");
 });
 
-test("the handovers of the former release are read, and it reads ours", WITH_REDIS, async (t) => {
+test("stored handovers are read, and new ones keep their fields", WITH_REDIS, async (t) => {
   const { fake, queue, work, stored, rest, waits } = await hourly(t);
   await fake.acquire(github);
   const deferred = await fake.acquire(github, { deferAfterSeconds: 0 }).catch((e: unknown) => e);

@@ -213,7 +213,7 @@ test("the jobs of a backlog in BullMQ", { ...WITH_REDIS, concurrency: true }, as
   }
 
   for (const [which, more] of [
-    ["of the former release", {}],
+    ["without a look", {}],
     ["with a damaged look", { look: { lane: 7, cost: { units: -1 }, isEarly: "yes" } }],
   ] as const) {
     it(`keep their place with a handover ${which}`, async ({ queue, work, reach }) => {

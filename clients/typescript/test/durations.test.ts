@@ -44,12 +44,12 @@ async function reporting(t: TestContext, reportStart: boolean, reportWithinMs?: 
   return { turnstile: client(t, address), first };
 }
 
-for (const [name, reportStart, reportWithinMs] of [
-  ["other requests wait", true, 30_000n],
-  ["no other request waits", false, undefined],
+for (const [name, reportStart] of [
+  ["other requests wait", true],
+  ["no other request waits", false],
 ] as const) {
   test(`the end of a call is its first report and has its duration if ${name}`, async (t) => {
-    const { turnstile, first } = await reporting(t, reportStart, reportWithinMs);
+    const { turnstile, first } = await reporting(t, reportStart, 30_000n);
     const rateLimit = { requestCount: 1, windowSeconds: 3600, guardSeconds: 30 };
     const began = performance.now();
     await turnstile.throttle({ ...connection(1, 1), rateLimit }, () => sleep(SLOW_CALL_MS + 5));
@@ -91,7 +91,7 @@ test("a call that outlasts the time for its report is reported as running", asyn
   }
 });
 
-test("a call that outlasts its guard and its session is reported as running", async (t) => {
+test("a call that outlasts its session is reported as running", async (t) => {
   const { turnstile, first } = await reporting(t, false);
   const report = await turnstile.throttle(connection(1, 1), first);
   assert.deepEqual(report, { kind: "started", hasAge: true, seconds: 60 });

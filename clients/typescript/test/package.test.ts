@@ -103,29 +103,13 @@ test("the package installs into an empty project, and the READMEs' programs run"
           console.log(error instanceof ThrottleError, typeof startLocalNode);
         });`,
     );
-    await writeFile(
-      join(project, "former.mts"),
-      `import { throttle, tryThrottle, type Connection } from "@turnstile/client";
-      declare module "@turnstile/client" {
-        interface TypeOptions { signalParameter: false; connectionScopes: false }
-        interface TypeOptions { optionalNiceness: false }
-      }
-      declare const account: Connection & { scopes: string[] };
-      export const niceness: number = account.niceness;
-      export const own: Connection = { ...account, scopes: ["read"] };
-      export const calls: Promise<number | null>[] = [
-        throttle(account, (_permit, retries = 3) => retries + 1),
-        throttle<number>(account, (_permit, retries = 3) => retries + 1),
-        tryThrottle(account, (_permit, retries = 3) => retries + 1),
-      ];`,
-    );
     // The check of all declarations takes most of the time, so only the run for nodenext has it.
-    const legacy = ["--moduleResolution", "node", "--ignoreDeprecations", "6.0", "--skipLibCheck"];
+    const node10 = ["--moduleResolution", "node", "--ignoreDeprecations", "6.0", "--skipLibCheck"];
     const bundler = ["--module", "esnext", "--moduleResolution", "bundler", "--skipLibCheck"];
     await Promise.all([
-      compile(project, "--module", "commonjs", ...legacy, "--outDir", "cjs", "commonjs.ts"),
+      compile(project, "--module", "commonjs", ...node10, "--outDir", "cjs", "commonjs.ts"),
       compile(project, "--module", "nodenext", "workers.mts", "callers.mts"),
-      compile(project, ...bundler, "--noEmit", "callers.mts", "former.mts"),
+      compile(project, ...bundler, "--noEmit", "callers.mts"),
     ]);
     const node = await startNode(t);
     const options = {
@@ -154,7 +138,7 @@ test("the package installs into an empty project, and the READMEs' programs run"
     assert.equal(stdout, "true\ntrue\n");
   });
 
-  await t.test("a CommonJS program with tsc's legacy module resolution", async () => {
+  await t.test("a CommonJS program with tsc's module resolution node10", async () => {
     const { stdout } = await run(process.execPath, ["cjs/commonjs.js"], { cwd: project });
     assert.equal(stdout, "true function\n");
   });

@@ -32,7 +32,7 @@ test("reports of calls with the longest ids fit the messages that nodes accept",
   };
   const ids = Array.from({ length: 1000 }, (_, index) => String(index).padStart(256, "0"));
   for (const id of ids)
-    reports.add(new SessionPermit({} as PermitListener, 1, id, grant, [], undefined));
+    reports.add(new SessionPermit({} as PermitListener, 1, id, grant, undefined));
   await new Promise(setImmediate);
   assert.deepEqual(started, ids);
   assert.ok(Math.max(...sizes) < 64_000, sizes.join());

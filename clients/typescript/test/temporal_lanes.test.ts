@@ -167,7 +167,7 @@ function looking({ operator, it }: Stage): void {
     await resultOf(workflow);
   });
 
-  it("keep their place and their details with a handover of the former release", async (queue) => {
+  it("keep their place and their details with a stored handover without a look", async (queue) => {
     const [one, permit] = await operator.blocked();
     const deferral = await turnstile
       .acquire(one, { deferAfterSeconds: 0 })
@@ -417,7 +417,7 @@ async function withTwoSlots(
   };
 }
 
-/** Leaves the first attempt to the activity's own code, which can then play a former release. */
+/** Leaves the first attempt to the activity's own code, which can store any handover. */
 function afterFirstAttempt(plain: WorkerOptions): WorkerOptions {
   const worker = withTurnstile(plain);
   const activity = (worker.interceptors?.activity ?? []).map(

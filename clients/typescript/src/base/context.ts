@@ -7,13 +7,13 @@
  */
 import { AsyncResource } from "node:async_hooks";
 
-/** The properties in which Node.js keeps the stores of a resource, before and since version 24. */
-const STORES: readonly (string | undefined)[] = ["kResourceStore", "context_frame"];
+/** The property in which Node.js keeps the stores of a resource. */
+const STORES = "context_frame";
 
 const NO_CALLER = new AsyncResource("Turnstile");
 // A caller may load this package on demand, and Node.js has no API for an empty context.
 for (const symbol of Object.getOwnPropertySymbols(NO_CALLER)) {
-  if (STORES.includes(symbol.description)) Reflect.set(NO_CALLER, symbol, undefined);
+  if (symbol.description === STORES) Reflect.set(NO_CALLER, symbol, undefined);
 }
 
 /** Calls `fn` outside the context of any caller. */

@@ -3,7 +3,7 @@ import { onAbort } from "../base/abort.js";
 import { clock } from "../base/clock.js";
 import { isLazy, startGenerator } from "./lazy.js";
 import { OuterCall } from "../nesting/outer_call.js";
-import { endPermit, OwnPermit } from "./own_permit.js";
+import { OwnPermit } from "./own_permit.js";
 import type { Permit } from "../permit.js";
 import { SessionPermit } from "../session/session_permit.js";
 
@@ -53,7 +53,7 @@ async function call<T>(
   } finally {
     if (outcome !== "goes on") {
       if (timed !== undefined) timed.outcome = outcome;
-      endPermit(permit);
+      permit.done(); // eslint-disable-line @typescript-eslint/no-unsafe-call
       // The process may be frozen as soon as the call has returned, as a cloud function is.
       if (timed?.hold !== undefined) await timed.hold.endSent();
     }

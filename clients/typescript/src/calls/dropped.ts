@@ -6,7 +6,6 @@
  * test must not depend on the garbage collector.
  */
 import type { Usage } from "../connection.js";
-import { warnOfRelease } from "../deprecated.js";
 import type { Hold, OwnHold } from "../hold.js";
 import { LeasedHold } from "../holds/leased_hold.js";
 import type { Observation, ObserveOptions } from "../observation.js";
@@ -67,11 +66,6 @@ class PermitHandle implements Permit {
 
   done(): void {
     this.#permit.done();
-  }
-
-  release(): void {
-    warnOfRelease();
-    this.done();
   }
 
   handOn(): string | undefined {

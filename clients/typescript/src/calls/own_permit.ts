@@ -1,5 +1,4 @@
 import type { Usage } from "../connection.js";
-import { warnOfRelease, withReconciledAliases, type PermitAliases } from "../deprecated.js";
 import { InvalidRequestError, NotOpenError, ThrottleError } from "../errors.js";
 import type { OwnHold } from "../hold.js";
 import type { Places } from "../nesting/outer_call.js";
@@ -9,7 +8,7 @@ import { parseOptions, parseUsage } from "../arguments/request.js";
 import { boolean } from "../arguments/values.js";
 
 /** The base of this package's permits, which ties the end of a hold to that of its permit. */
-export abstract class OwnPermit implements PermitAliases {
+export abstract class OwnPermit {
   /** Set by an adaptor, which ends the hold itself when the body of the response has ended. */
   keepsHold = false;
   /** Set if it has a hold. */
@@ -43,7 +42,7 @@ export abstract class OwnPermit implements PermitAliases {
         error instanceof ThrottleError && !(error instanceof InvalidRequestError);
       if (isStrict || !isBookkeeping) throw error;
       const none = { tokens: 0, inputTokens: 0, outputTokens: 0 };
-      return withReconciledAliases({ refunded: none, overage: { ...none } });
+      return { refunded: none, overage: { ...none } };
     }
   }
 
@@ -62,11 +61,6 @@ export abstract class OwnPermit implements PermitAliases {
     if (report !== undefined) this.report(report);
   }
 
-  release(): void {
-    warnOfRelease();
-    this.done();
-  }
-
   async [Symbol.asyncDispose](): Promise<void> {
     this.done();
     await this.hold?.endSent();
@@ -76,16 +70,6 @@ export abstract class OwnPermit implements PermitAliases {
   protected checkNotHandedOn(): void {
     if (this.hold?.isHandedOn === true) throw notOpen("the hold of the permit was handed on");
   }
-}
-
-/**
- * Ends a used permit. A subclass of `Throttler` can supply permits of its own, and the interface
- * requires only `release` of them.
- */
-export function endPermit(permit: PermitAliases): void {
-  if (permit instanceof OwnPermit) permit.done();
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- see above
-  else permit.release();
 }
 
 /** Creates the error for a permit that cannot be given back or reconciled. */

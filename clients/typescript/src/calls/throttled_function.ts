@@ -7,7 +7,6 @@
  */
 /* eslint-disable @typescript-eslint/no-explicit-any -- `unknown` would refuse such programs. */
 import type { Permit } from "../permit.js";
-import type { ByOption } from "../type_options.js";
 
 /** A result, or its promise. */
 export type ResultOf<T> = T | PromiseLike<T>;
@@ -65,15 +64,17 @@ export type Both = any;
 type OrOfPermitOnly<F, A, R, K extends true> = K extends true ? F : OfPermitOnly<A, R>;
 
 /** The function of `throttle`. Whatever types it declares, it gets the permit and the signal. */
-export type ThrottledFunction<A, B, R, S extends Slack, K extends true> = ByOption<
-  "signalParameter",
-  OrOfPermitOnly<(permit: A | S["argument"], signal?: B | S["argument"]) => R, A, R, K>,
-  (permit: A | S["argument"]) => R
+export type ThrottledFunction<A, B, R, S extends Slack, K extends true> = OrOfPermitOnly<
+  (permit: A | S["argument"], signal?: B | S["argument"]) => R,
+  A,
+  R,
+  K
 >;
 
 /** The function of `tryThrottle`. */
-export type TriedFunction<R, K extends true> = ByOption<
-  "signalParameter",
-  OrOfPermitOnly<(permit: Permit | null, signal?: AbortSignal) => R, Permit | null, R, K>,
-  (permit: Permit | null) => R
+export type TriedFunction<R, K extends true> = OrOfPermitOnly<
+  (permit: Permit | null, signal?: AbortSignal) => R,
+  Permit | null,
+  R,
+  K
 >;

@@ -3,7 +3,6 @@
  * any node. They go on after `close`, because their calls do.
  */
 import { detached } from "../base/context.js";
-import { upgradeNeeded, ThrottleError } from "../errors.js";
 import { GrpcError } from "../grpc/status.js";
 import { FLUSH_MS, notHeld, type Ending } from "../hold.js";
 import type { NodeCalls } from "../session/node_calls.js";
@@ -42,19 +41,14 @@ export class Holds implements HoldListener {
 
   /** Renews the hold of another client's permit, and keeps renewing it. */
   async takeOver(token: Uint8Array, calls: NodeCalls): Promise<LeasedHold> {
-    try {
-      const result = await calls.make(async (node, withinMs) => {
-        const sentAtMs = nowMs();
-        const result = resultOf((await node.renew([token], withinMs))[0], sentAtMs);
-        if (result === "unanswered") throw GrpcError.unavailable(UNANSWERED);
-        return result;
-      });
-      if (result === "not held") throw notHeld();
-      return this.add(token, result);
-    } catch (error) {
-      const isUnknown = error instanceof ThrottleError && error.code === "UNIMPLEMENTED";
-      throw isUnknown ? upgradeNeeded("limits on concurrent calls") : error;
-    }
+    const result = await calls.make(async (node, withinMs) => {
+      const sentAtMs = nowMs();
+      const result = resultOf((await node.renew([token], withinMs))[0], sentAtMs);
+      if (result === "unanswered") throw GrpcError.unavailable(UNANSWERED);
+      return result;
+    });
+    if (result === "not held") throw notHeld();
+    return this.add(token, result);
   }
 
   stopRenewing(hold: LeasedHold): void {

@@ -28,11 +28,9 @@ export class Deferral {
     readonly error: ThrottleError,
     /** When the job should run again, by `clock.now`: slightly before the job's turn. */
     private readonly dueAt: number,
-    /**
-     * When the estimate goes stale, and a poll is due. Not set if the node does not support polls.
-     */
+    /** When the estimate goes stale, and a poll is due. Set only with the ticket of a node. */
     private readonly pollAt: number | undefined,
-    /** The call for which the next run polls. Not set if the node does not support polls. */
+    /** The call for which the next run polls. Not set without `pollAt`. */
     readonly pollTarget: PollTarget | undefined,
   ) {
     deferrals.set(error, this);

@@ -37,8 +37,8 @@ export async function sendPoll(
   signal: AbortSignal | undefined,
 ): Promise<DeferredError | undefined> {
   try {
-    // An older node does not know polls, and grants the request if the limit has capacity.
     const sent = { ...request, requestId: randomUUID(), cost, ticket, signal };
+    // Nodes defer every poll. The fake grants it if the limit has capacity.
     await sender.send(sent, (permit) => permit.giveBack());
     return undefined;
   } catch (error) {

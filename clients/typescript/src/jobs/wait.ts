@@ -240,8 +240,8 @@ export class Wait {
   }
 
   /**
-   * A deferral may have become necessary during the wait. But if an older node has granted a poll,
-   * the call proceeds, because the next poll would be granted too.
+   * A deferral may have become necessary during the wait. But if the fake has granted a poll, the
+   * call proceeds, because the next poll would be granted too.
    */
   #mustGiveBack(): boolean {
     const { patience, forcesDeferral } = this.#options;

@@ -1,5 +1,4 @@
 import type { Usage } from "../connection.js";
-import { withReconciledAliases } from "../deprecated.js";
 import { NotOpenError } from "../errors.js";
 import type { TokenCount as WireTokenCount } from "../gen/turnstile/v1/throttle_pb.js";
 import type { Report } from "../observation.js";
@@ -107,7 +106,7 @@ export class HeldPermits implements PermitListener {
     const { refunded, overage } = await this.#calls.make((node, withinMs) =>
       node.reconcile(token, wire, withinMs),
     );
-    return withReconciledAliases({ refunded: toTokens(refunded), overage: toTokens(overage) });
+    return { refunded: toTokens(refunded), overage: toTokens(overage) };
   }
 
   /** Any session takes a report. There is none if the call has outlasted an idle one. */

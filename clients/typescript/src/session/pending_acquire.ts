@@ -16,7 +16,7 @@ export interface Refusal {
   readonly scope: string | undefined;
   /** Ticket for the place of a deferred request. It is empty for any other request. */
   readonly ticket: string;
-  /** Time after which a deferred request should look again. Former releases do not state it. */
+  /** Time after which a deferred request should look again. Set with a ticket. */
   readonly lookAfterNanos: bigint | undefined;
 }
 

@@ -10,7 +10,7 @@ import { randomUUID } from "node:crypto";
 import { ChurnMap } from "../base/churn.js";
 import { clock } from "../base/clock.js";
 import type { Identity } from "../credentials.js";
-import { ClosedError, throttleError, upgradeNeeded, type ThrottleError } from "../errors.js";
+import { ClosedError, throttleError, type ThrottleError } from "../errors.js";
 import { NodeFault } from "../wire/faults.js";
 import {
   SessionResponseSchema,
@@ -24,7 +24,7 @@ import type { Holds } from "../holds/holds.js";
 import type { ClientLog } from "../base/log.js";
 import { random } from "../base/random.js";
 import type { ReadinessWatch } from "./readiness.js";
-import { allLimits, type ParsedRequest } from "../arguments/request.js";
+import type { ParsedRequest } from "../arguments/request.js";
 import { timeouts } from "../base/timeouts.js";
 import type { AcquireSender, SendAcquire } from "./acquire_sender.js";
 import { Admission, ASK_WAIT_MS } from "./admission.js";
@@ -32,7 +32,6 @@ import { describeBlocker } from "./blocker.js";
 import { decode } from "./decode.js";
 import { EndedRequests } from "./ended_requests.js";
 import { isExpired, parseDuration, parseGranted } from "./grant.js";
-import { explainRefusal } from "./former_node.js";
 import { HeldPermits } from "./held_permits.js";
 import { enqueue } from "./inbox.js";
 import { NodeCalls } from "./node_calls.js";
@@ -453,13 +452,6 @@ export class SessionClient implements LinkListener {
       this.#link.failOver(new NodeFault("the node sent a grant without a required field"));
       return undefined;
     }
-    if (pending.request.scoping !== undefined && message.grant?.isScoped !== true) {
-      // A node of a former release has ignored the scopes.
-      this.#sendEnd("giveBack", pending.id);
-      this.#onAnswer(pending);
-      pending.listener.failed(upgradeNeeded());
-      return undefined;
-    }
     if (isExpired(grant, clock.nanos())) {
       this.#requeue(pending, grant.deliveryBound);
       // After a failover, the request reaches an owner that does not know this grant.
@@ -474,7 +466,6 @@ export class SessionClient implements LinkListener {
       this.#link.session,
       id,
       grant,
-      allLimits(request),
       hold,
       request.chosenId,
     );
@@ -525,11 +516,7 @@ export class SessionClient implements LinkListener {
       return;
     }
     // No other request with this id waits in this process, so the id belongs to a granted request.
-    pending.listener.failed(
-      error.reason === "REQUEST_ID_IN_USE"
-        ? alreadyGranted()
-        : explainRefusal(error, pending.request),
-    );
+    pending.listener.failed(error.reason === "REQUEST_ID_IN_USE" ? alreadyGranted() : error);
   }
 }
 

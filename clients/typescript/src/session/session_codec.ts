@@ -252,7 +252,7 @@ function writeFollow(writer: BinaryWriter, { leavePercent, upTo, source }: Parse
   writer.join();
 }
 
-/** Leaves out the fields of the other kinds, so that a former node refuses a newer kind. */
+/** Encodes the fields of the limit's kind. Those of the other kinds must stay unset. */
 function writeKind(writer: BinaryWriter, limit: ParsedLimit): void {
   const { concurrency, calendar } = limit;
   if (concurrency !== undefined) {

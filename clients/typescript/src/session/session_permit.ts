@@ -1,16 +1,11 @@
 import { clock } from "../base/clock.js";
 import type { Usage } from "../connection.js";
-import { withOrderAliases } from "../deprecated.js";
 import { secondsOf } from "../base/duration.js";
 import type { OwnHold } from "../hold.js";
 import type { Report } from "../observation.js";
 import { notOpen, OwnPermit } from "../calls/own_permit.js";
 import type { Permit, PermitOrder, Reconciled } from "../permit.js";
-import type { ParsedLimit } from "../arguments/rate_limits.js";
 import { timeToStart, type ParsedGrant } from "./grant.js";
-
-/** The longest default guard of a node that does not state `report_within`. */
-const MAX_DEFAULT_GUARD_NANOS = 1_000_000_000n;
 
 /** Receives the actions of a permit's holder. */
 export interface PermitListener {
@@ -29,7 +24,6 @@ export interface PermitListener {
 /** A permit that a node granted in a session. */
 export class SessionPermit extends OwnPermit implements Permit {
   readonly #listener: PermitListener;
-  readonly #limits: readonly ParsedLimit[];
   #state: "held" | "done" | "given back" = "held";
   #hasStarted = false;
   /** The running or successful `giveBack`. Unset after a failure, so that the caller can retry. */
@@ -50,13 +44,11 @@ export class SessionPermit extends OwnPermit implements Permit {
     /** The id by which the node knows the request. */
     readonly id: string,
     readonly grant: ParsedGrant,
-    limits: readonly ParsedLimit[],
     hold: OwnHold | undefined,
     readonly requestId = id,
   ) {
     super(hold);
     this.#listener = listener;
-    this.#limits = limits;
   }
 
   get waitedSeconds(): number {
@@ -64,7 +56,7 @@ export class SessionPermit extends OwnPermit implements Permit {
   }
 
   get order(): PermitOrder {
-    return withOrderAliases(this.grant.order);
+    return this.grant.order;
   }
 
   get startWithinSeconds(): number {
@@ -79,20 +71,6 @@ export class SessionPermit extends OwnPermit implements Permit {
 
   get isHeld(): boolean {
     return this.#state === "held";
-  }
-
-  /**
-   * The longest duration of the call that is worth a report: a longer one counts as the whole
-   * guard. It is at most half a window, so that the report arrives while the slot still counts.
-   * It applies only to a grant without `report_within`.
-   */
-  get usefulWithin(): bigint {
-    const limits = this.#limits.filter(({ concurrency }) => concurrency === undefined);
-    const longest = limits.map(
-      ({ guardNanos, windowNanos }) => guardNanos ?? min(windowNanos / 6n, MAX_DEFAULT_GUARD_NANOS),
-    );
-    const guard = longest.reduce((a, b) => (a > b ? a : b), 0n);
-    return limits.map(({ windowNanos }) => windowNanos / 2n).reduce(min, guard);
   }
 
   start(): void {
@@ -148,8 +126,4 @@ export class SessionPermit extends OwnPermit implements Permit {
   #endHoldBy<T>(request: () => Promise<T>): Promise<T> {
     return this.hold?.endBy(request) ?? request();
   }
-}
-
-function min(a: bigint, b: bigint): bigint {
-  return a < b ? a : b;
 }

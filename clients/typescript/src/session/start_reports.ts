@@ -42,10 +42,8 @@ export class StartReports {
   /** Whether a call is running whose duration can still shorten its guard. */
   get isTiming(): boolean {
     if (this.#started.size > 0) return true;
-    const now = clock.nanos();
-    for (const [{ timedFrom, usefulWithin }, { timer }] of this.#unreported) {
+    for (const { timer } of this.#unreported.values()) {
       if (timer !== undefined) return true;
-      if (timedFrom !== undefined && now - timedFrom < usefulWithin) return true;
     }
     return false;
   }

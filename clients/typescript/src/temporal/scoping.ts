@@ -5,7 +5,7 @@ export const SCOPING_MEMO = "turnstileScoping";
 /** The header that carries the scoping from a workflow to the activities. */
 export const SCOPING_HEADER = "turnstile-scoping";
 /**
- * The scoping header after encoding by a payload codec. The name differs, because older releases
- * fail an activity permanently if the plain header is not JSON.
+ * The scoping header after encoding by a payload codec. Its own name lets a worker without the
+ * codec fail the activity with a retryable error.
  */
 export const ENCODED_SCOPING_HEADER = "turnstile-scoping-encoded";

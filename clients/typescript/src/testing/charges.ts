@@ -1,6 +1,5 @@
 /** Computes when a fake connection has room, without the margins of a cluster. */
 import type { Dimension, Usage } from "../connection.js";
-import { withReconciledAliases } from "../deprecated.js";
 import type { Reconciled } from "../permit.js";
 import { reserveFor, type ParsedLimit } from "../arguments/rate_limits.js";
 import type { ParsedCost, ParsedRequest } from "../arguments/request.js";
@@ -251,7 +250,7 @@ export function reconcile(
   }
   const corrects = { at: charge.at, amounts: refunded };
   charges.push({ at: now, niceness: charge.niceness, amounts: overage, places: 0, corrects });
-  return withReconciledAliases({ refunded: toTokens(refunded), overage: toTokens(overage) });
+  return { refunded: toTokens(refunded), overage: toTokens(overage) };
 }
 
 function toTokens(amounts: Record<"tokens" | "input_tokens" | "output_tokens", number>) {

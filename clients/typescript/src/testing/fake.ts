@@ -4,7 +4,6 @@ import { isDate } from "node:util/types";
 import { onAbort } from "../base/abort.js";
 import { clock } from "../base/clock.js";
 import { detached } from "../base/context.js";
-import { withOrderAliases } from "../deprecated.js";
 import { nanosOf, secondsOf } from "../base/duration.js";
 import { ClosedError, DeferredError, throttleError } from "../errors.js";
 import type { Hold } from "../hold.js";
@@ -448,12 +447,12 @@ export class FakeTurnstile extends Throttler {
     if (request.hasCallerId) this.#granted.set(idOf(request), { request, at: this.#now });
     this.#grants.push({ ...summaryOf(request), atSeconds: this.nowSeconds });
     this.#sequence += 1n;
-    const order = withOrderAliases({
+    const order = {
       ownerGeneration: "0".repeat(16),
       arrival,
       requeuedAt: arrival,
       grantNumber: this.#sequence,
-    });
+    };
     const lease = leaseOf(request);
     const free = () => {
       for (const { charge } of parts) charge.places = 0;

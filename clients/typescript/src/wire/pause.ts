@@ -1,6 +1,6 @@
 import { clock, sleep } from "../base/clock.js";
 import type { Identity } from "../credentials.js";
-import { ThrottleError, throttleError, upgradeNeeded } from "../errors.js";
+import { ThrottleError, throttleError } from "../errors.js";
 import { NodeFaults } from "./faults.js";
 import { callJson, faultOfAnswer } from "./json_call.js";
 import type { ConnectionKey } from "../arguments/request.js";
@@ -20,7 +20,6 @@ export async function pauseConnection(
 ): Promise<void> {
   const name = `${encodeURIComponent(platform)}/${encodeURIComponent(connection)}`;
   const path = `/v1/connections/${name}/penalize`;
-  // Former releases refuse this field, so they never pause the whole connection for a scope.
   const body = { seconds, scope };
   const until = clock.now() + TRY_FOR_MS;
   const faults = new NodeFaults();
@@ -34,8 +33,6 @@ export async function pauseConnection(
         if (answer.status < 300) return;
         const fault = faultOfAnswer(answer);
         if (answer.status >= 500) throw fault;
-        if (answer.status === 400 && fault.message.includes("unknown field `scope`"))
-          throw upgradeNeeded();
         if (fault.reason === "UPGRADE_NEEDED")
           throw throttleError(fault.message, { code: "FAILED_PRECONDITION", reason: fault.reason });
         throw throttleError(fault.message, { code: "PERMISSION_DENIED", reason: fault.reason });
