@@ -95,12 +95,12 @@ def test_invalid_credentials_are_refused_before_a_call(tmp_path: Path) -> None:
         Credentials(token="a\nb")
     missing = Credentials(token="secret", tls_ca=tmp_path / "missing")
     assert "secret" not in repr(missing)
-    with pytest.raises(InvalidInput, match=r"credentials: can't be used: .*No such file"):
+    with pytest.raises(InvalidInput, match=r"credentials: can't be used: tls_ca: .*No such file"):
         Turnstile(["https://127.0.0.1:1"], missing)
     Turnstile(["127.0.0.1:1"], missing).close()
 
 
-def test_a_bundle_and_variables_are_read_however_they_were_saved(
+def test_a_bundle_and_variables_may_be_saved_by_a_windows_editor(
     node: NodeProcess, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     ca = (tmp_path / "cert").read_text()
@@ -108,15 +108,30 @@ def test_a_bundle_and_variables_are_read_however_they_were_saved(
     monkeypatch.setenv("TURNSTILE_TLS_CA", "~/saved")
     monkeypatch.setenv("TURNSTILE_TOKEN", f'"{os.environ["TURNSTILE_TOKEN"]}"')
     monkeypatch.setenv("TURNSTILE_NODES", f"https://{node.address}/")
-    for encoding in ("utf-8-sig", "utf-16"):
-        (tmp_path / "saved").write_text(f"# Zürich\n{ca}", encoding, newline="\r\n")
+    for bundle in (ca, f"# Zürich\n{ca}"):
+        (tmp_path / "saved").write_text(bundle, "utf-8-sig", newline="\r\n")
         with Turnstile() as turnstile:
             assert turnstile.throttle(CONNECTION, lambda: "called", timeout=PATIENCE) == "called"
-    (tmp_path / "saved").write_text("")
-    with pytest.raises(InvalidInput, match="can't be used"):
-        Turnstile()
     monkeypatch.setenv("TURNSTILE_NODES", "")
     Turnstile().close()
+
+
+@pytest.mark.usefixtures("node")
+@pytest.mark.parametrize("field", ["tls_ca", "tls_cert", "tls_key"])
+def test_a_file_that_openssl_cannot_read_is_named_with_the_cause(
+    tmp_path: Path, field: str
+) -> None:
+    files = {
+        "tls_ca": tmp_path / "cert",
+        "tls_cert": tmp_path / "cert",
+        "tls_key": tmp_path / "key",
+    }
+    text = files[field].read_text()
+    files[field] = tmp_path / "damaged"
+    for content in (b"", text.encode("utf-16"), text.replace("\n", " ").encode()):
+        files[field].write_bytes(content)
+        with pytest.raises(InvalidInput, match=rf"{field}.*: \[(X509|SSL).*PEM format.*not UTF-16"):
+            Turnstile(["https://127.0.0.1:1"], Credentials(**files))
 
 
 @pytest.mark.usefixtures("node")

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import os
 import ssl
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 
 from ._base import spelling
@@ -70,14 +71,28 @@ def tls_context(credentials: Credentials) -> ssl.SSLContext:
 
     Raises ``OSError`` if a file can't be used.
     """
-    ca = spelling.read_pem(spelling.path(credentials.tls_ca)) if credentials.tls_ca else None
-    # An empty text would stand for the CAs of the system.
-    context = ssl.create_default_context(cadata=None if ca is None else f"{ca}\n")
+    with _loading("tls_ca"):
+        ca = spelling.path(credentials.tls_ca) if credentials.tls_ca else None
+        context = ssl.create_default_context(cafile=ca)
     context.minimum_version = ssl.TLSVersion.TLSv1_3
     if credentials.tls_cert is not None:
-        key = None if credentials.tls_key is None else spelling.path(credentials.tls_key)
-        context.load_cert_chain(spelling.path(credentials.tls_cert), key, _no_password)
+        with _loading("tls_cert" if credentials.tls_key is None else "tls_cert or tls_key"):
+            key = None if credentials.tls_key is None else spelling.path(credentials.tls_key)
+            context.load_cert_chain(spelling.path(credentials.tls_cert), key, _no_password)
     return context
+
+
+@contextmanager
+def _loading(fields: str) -> Iterator[None]:
+    """Names the fields in errors, but not their values, which may be keys in place of paths."""
+    try:
+        yield
+    except ssl.SSLError as error:
+        rule = "files must be in PEM format with their line ends, and in UTF-8, not UTF-16"
+        # The type stays, because it makes the failure a fault instead of an outage.
+        raise ssl.SSLError(error.errno, f"{fields}: {error}; {rule}") from error
+    except OSError as error:
+        raise OSError(f"{fields}: {error}") from error
 
 
 def _no_password() -> str:

@@ -1,8 +1,7 @@
-"""Values as people type them, and files as they save them. The rules are those of a node."""
+"""Values as people type them. The rules are those of a node."""
 
 from __future__ import annotations
 
-import codecs
 import os
 from pathlib import Path
 
@@ -28,12 +27,3 @@ def path(text: str | os.PathLike[str]) -> Path:
     if "-----BEGIN" in str(text):
         raise OSError("it must be the path of a file, and not the content of one")
     return Path(text if os.path.exists(text) else os.path.expanduser(text))
-
-
-def read_pem(file: Path) -> str:
-    """The text of a PEM file without byte order marks, and without anything else beyond ASCII."""
-    content = file.read_bytes()
-    is_wide = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    text = content.decode("utf-16" if is_wide else "utf-8", errors="ignore")
-    lines = text.encode("ascii", errors="ignore").decode().replace("-" * 10, "-----\n-----")
-    return "".join(f"{line.strip()}\n" for line in lines.splitlines())
