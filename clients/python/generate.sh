@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 
-readonly tools=grpcio-tools==1.74.0
+readonly tools=grpcio-tools==1.86.1
 readonly venv=.venv/generate
 
 [ -x "$venv/bin/python" ] || python3 -m venv "$venv"

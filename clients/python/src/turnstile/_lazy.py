@@ -19,7 +19,7 @@ from .permit import BasePermit
 
 T = TypeVar("T")
 
-LAZY_TYPES = frozenset({GeneratorType, AsyncGeneratorType, CoroutineType})
+LAZY_TYPES: frozenset[type] = frozenset({GeneratorType, AsyncGeneratorType, CoroutineType})
 
 
 Throttle: TypeAlias = Callable[[Callable[[], Awaitable[Any]]], Awaitable[Any]]

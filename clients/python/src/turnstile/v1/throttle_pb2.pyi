@@ -182,7 +182,7 @@ class Headroom(_message.Message):
     reserve: int
     up_to_niceness: int
     pace: bool
-    def __init__(self, reserve: _Optional[int] = ..., up_to_niceness: _Optional[int] = ..., pace: bool = ...) -> None: ...
+    def __init__(self, reserve: _Optional[int] = ..., up_to_niceness: _Optional[int] = ..., pace: _Optional[bool] = ...) -> None: ...
 
 class Acquire(_message.Message):
     __slots__ = ("request_id", "key", "limits", "niceness", "cost", "tokens", "input_tokens", "output_tokens", "timeout", "max_wait", "waited", "attempt", "defer_after", "ticket", "scopes", "fairness_key", "fairness_weight", "label", "job_call", "lateness", "made_at_nanos")
@@ -264,7 +264,7 @@ class Grant(_message.Message):
     is_scoped: bool
     lease: _duration_pb2.Duration
     wants_readings: bool
-    def __init__(self, request_id: _Optional[str] = ..., arrival: _Optional[int] = ..., grant_number: _Optional[int] = ..., waited: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., start_within: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., margin: _Optional[_Union[Margin, _Mapping]] = ..., owner_generation: _Optional[int] = ..., requeued_at: _Optional[int] = ..., permit: _Optional[bytes] = ..., is_scoped: bool = ..., lease: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., wants_readings: bool = ...) -> None: ...
+    def __init__(self, request_id: _Optional[str] = ..., arrival: _Optional[int] = ..., grant_number: _Optional[int] = ..., waited: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., start_within: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., margin: _Optional[_Union[Margin, _Mapping]] = ..., owner_generation: _Optional[int] = ..., requeued_at: _Optional[int] = ..., permit: _Optional[bytes] = ..., is_scoped: _Optional[bool] = ..., lease: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., wants_readings: _Optional[bool] = ...) -> None: ...
 
 class Blocker(_message.Message):
     __slots__ = ("limit", "origin", "is_paused", "scope", "count_in_force")
@@ -278,7 +278,7 @@ class Blocker(_message.Message):
     is_paused: bool
     scope: str
     count_in_force: int
-    def __init__(self, limit: _Optional[_Union[RateLimit, _Mapping]] = ..., origin: _Optional[_Union[LimitOrigin, str]] = ..., is_paused: bool = ..., scope: _Optional[str] = ..., count_in_force: _Optional[int] = ...) -> None: ...
+    def __init__(self, limit: _Optional[_Union[RateLimit, _Mapping]] = ..., origin: _Optional[_Union[LimitOrigin, str]] = ..., is_paused: _Optional[bool] = ..., scope: _Optional[str] = ..., count_in_force: _Optional[int] = ...) -> None: ...
 
 class AcquireRequest(_message.Message):
     __slots__ = ("acquire",)
@@ -498,7 +498,7 @@ class Cause(_message.Message):
     large_request: LargeRequest
     remedy: str
     is_unusual: bool
-    def __init__(self, kind: _Optional[_Union[CauseKind, str]] = ..., text: _Optional[str] = ..., scope: _Optional[str] = ..., limit: _Optional[_Union[RateLimit, _Mapping]] = ..., left: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., count_in_force: _Optional[int] = ..., origin: _Optional[_Union[LimitOrigin, str]] = ..., urgent_niceness: _Optional[int] = ..., large_request: _Optional[_Union[LargeRequest, _Mapping]] = ..., remedy: _Optional[str] = ..., is_unusual: bool = ...) -> None: ...
+    def __init__(self, kind: _Optional[_Union[CauseKind, str]] = ..., text: _Optional[str] = ..., scope: _Optional[str] = ..., limit: _Optional[_Union[RateLimit, _Mapping]] = ..., left: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., count_in_force: _Optional[int] = ..., origin: _Optional[_Union[LimitOrigin, str]] = ..., urgent_niceness: _Optional[int] = ..., large_request: _Optional[_Union[LargeRequest, _Mapping]] = ..., remedy: _Optional[str] = ..., is_unusual: _Optional[bool] = ...) -> None: ...
 
 class LargeRequest(_message.Message):
     __slots__ = ("name", "amount", "niceness")
@@ -572,7 +572,7 @@ class Done(_message.Message):
     started_age: _duration_pb2.Duration
     duration: _duration_pb2.Duration
     keeps_hold: bool
-    def __init__(self, request_id: _Optional[str] = ..., started_age: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., duration: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., keeps_hold: bool = ...) -> None: ...
+    def __init__(self, request_id: _Optional[str] = ..., started_age: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., duration: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., keeps_hold: _Optional[bool] = ...) -> None: ...
 
 class GiveBack(_message.Message):
     __slots__ = ("request_id",)
@@ -624,7 +624,7 @@ class Granted(_message.Message):
     owner_node: int
     report_within: _duration_pb2.Duration
     ticket: str
-    def __init__(self, grant: _Optional[_Union[Grant, _Mapping]] = ..., stamp_nanos: _Optional[int] = ..., age: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., report_start: bool = ..., owner_node: _Optional[int] = ..., report_within: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., ticket: _Optional[str] = ...) -> None: ...
+    def __init__(self, grant: _Optional[_Union[Grant, _Mapping]] = ..., stamp_nanos: _Optional[int] = ..., age: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., report_start: _Optional[bool] = ..., owner_node: _Optional[int] = ..., report_within: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., ticket: _Optional[str] = ...) -> None: ...
 
 class Throttled(_message.Message):
     __slots__ = ("retry_after", "blocked_by", "ticket", "look_after")
