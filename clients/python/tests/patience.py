@@ -25,7 +25,7 @@ _TIMEOUTS = [
     *(f"{it}.REPLY_TIMEOUT_SECONDS" for it in ("_allocations.run", "_wire.json_call")),
     "_wire.faults.SETTLED_SECONDS",
     "_penalty._TRY_FOR_SECONDS",
-    "_wire.pending._RELEASE_TIMEOUT_SECONDS",
+    "_wire.pending._GIVE_BACK_TIMEOUT_SECONDS",
     "_sessions.slot._RECONCILE_TIMEOUT_SECONDS",
 ]
 

@@ -100,9 +100,7 @@ def test_random_calls_stay_within_the_bound_of_a_node_and_all_end(monkeypatch):
             calls[call.request_id] = call
         play_node()
         call = waiting.pop(draw.randrange(len(waiting)))
-        grant = granted(age=draw.choice([0, 0, 1]))
-        grant.grant.is_scoped = True
-        answer(protocol, call, granted=grant)
+        answer(protocol, call, granted=granted(age=draw.choice([0, 0, 1])))
         held += filter(None, [call.answer.peek()])
         if held and draw.random() < 0.3:
             protocol.done(held.pop())

@@ -169,7 +169,7 @@ def test_the_session_of_a_killed_parent_ends_while_its_child_lives(
 
 def test_a_lock_held_during_a_fork_does_not_block_the_child() -> None:
     session = Session(["127.0.0.1:1"], Credentials(), ClientLog())
-    future = session.call(UnaryCall("Release", b"", 0))
+    future = session.call(UnaryCall("GiveBack", b"", 0))
 
     def child() -> None:
         session.abandon()

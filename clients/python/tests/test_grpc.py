@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import struct
+from importlib.metadata import version
 
 import h2.config
 import h2.connection
@@ -60,6 +61,14 @@ def pair() -> tuple[GrpcConnection, Server, int]:
 
 def framed(data: bytes) -> bytes:
     return struct.pack(">BI", 0, len(data)) + data
+
+
+def test_a_call_states_the_release_of_the_package() -> None:
+    client = GrpcConnection("node:1")
+    client.open("/a.B/C")
+    events = Server(client).http.receive_data(client.data_to_send())
+    (request,) = (event for event in events if isinstance(event, h2.events.RequestReceived))
+    assert ("user-agent", f"turnstile-python/{version('turnstile-client')}") in request.headers
 
 
 def test_a_message_larger_than_the_flow_control_window_arrives() -> None:

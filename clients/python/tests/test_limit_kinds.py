@@ -9,7 +9,7 @@ import pytest
 from harness import PATIENCE
 
 from turnstile import Connection, Headroom, InvalidInput, NotNow, RateLimit, WrongType
-from turnstile._wire.messages import describe_blocker, explain_refusal, to_duration, to_limit
+from turnstile._wire.messages import describe_blocker, to_duration, to_limit
 from turnstile.v1 import throttle_pb2 as v1
 
 KINDS = [
@@ -89,15 +89,6 @@ def test_a_request_has_only_the_fields_of_its_kind():
 def test_a_blocker_shows_the_kind_of_its_limit(fields, shown):
     limit = v1.RateLimit(request_count=5, window=to_duration(31_622_400 * 10**9), **fields)
     assert describe_blocker(v1.Blocker(limit=limit)) == f"the limit of {shown} has no room"
-
-
-def test_the_refusal_of_a_former_release_names_the_missing_kind():
-    connection = Connection("test", "a", rate_limit=[RateLimit(1, 1), RateLimit(1, per="day")])
-    own, former = (InvalidInput(f"limits[{index}].window", "is not set") for index in (0, 1))
-    assert explain_refusal(own, connection) is own
-    assert str(explain_refusal(former, connection)) == (
-        "the node runs a release without calendar quotas: upgrade all nodes (UPGRADE_NEEDED)"
-    )
 
 
 def test_a_node_counts_a_calendar_quota(client, name):

@@ -68,7 +68,7 @@ def test_calls_in_a_closed_session_fail() -> None:
     handle = nowhere()
     session = handle.sessions.first
     handle.close()
-    assert session.call(UnaryCall("Release", b"", 0)).exception(PATIENCE) is not None
+    assert session.call(UnaryCall("GiveBack", b"", 0)).exception(PATIENCE) is not None
 
 
 def test_a_session_that_could_not_start_is_tried_again(

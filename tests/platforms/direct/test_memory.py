@@ -85,7 +85,7 @@ def test_a_node_without_free_memory_serves_a_small_load_and_keeps_stated_bounds(
 
 def test_the_gateway_refuses_what_does_not_fit_and_serves_on() -> None:
     limit = 64 * MIB
-    # As the manifests of 0.4.0 state it.
+    # A stated buffer may be larger than the memory that is free.
     with limited(limit, "--gateway-buffer-bytes", str(limit // 2)) as node:
         register_upstream(node)
         with ExitStack() as stack:

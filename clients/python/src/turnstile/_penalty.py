@@ -11,7 +11,6 @@ from ._jobs.job import scoped
 from ._wire.faults import NodeFaults
 from ._wire.grpc import NodeFailed
 from ._wire.json_call import call_json, to_fault
-from ._wire.messages import upgrade_needed
 from .connection import Connection, ConnectionLike
 from .credentials import Credentials
 from .errors import InvalidInput, Refused, Unavailable
@@ -54,7 +53,6 @@ def penalize(nodes: tuple[str, ...], credentials: Credentials, penalty: Penalty)
     client may not do it or the answers break the protocol.
     """
     connection = penalty.connection
-    # Former releases refuse this field, so they never pause the whole connection for a scope.
     body: dict[str, object] = {"seconds": penalty.seconds}
     if penalty.scope is not None:
         body["scope"] = penalty.scope
@@ -72,8 +70,6 @@ def penalize(nodes: tuple[str, ...], credentials: Credentials, penalty: Penalty)
                 if status < 300:
                     return
                 failure = to_fault(status, answer)
-                if status == 400 and "unknown field `scope`" in str(failure):
-                    raise upgrade_needed()
                 if status < 500:
                     raise Refused(f"{node}: {failure}", failure.reason)
             faults.on_failure(node, failure)

@@ -62,7 +62,7 @@ class Deferred(NotNow):
         """
         self.look_after: float | None = None
         """The seconds after which :attr:`retry_after` is too old to sleep on, because a pause may
-        end or a limit may rise. ``None`` from the fake, and from nodes of former releases.
+        end or a limit may rise. ``None`` from the fake.
         """
         self._max_concurrent = 0
         """The concurrent calls of the limit that blocks the request; 0 for another kind."""
@@ -158,7 +158,7 @@ class Refused(TurnstileError):
         super().__init__(message, reason)
         self.reason = reason
         """The reason that the node sent, or ``PROTOCOL_ERROR``. It is ``UPGRADE_NEEDED`` while a
-        node runs a release without scopes, fairness keys or the kind of a limit.
+        node runs a release that lacks a feature of the request.
         """
 
     def __str__(self) -> str:

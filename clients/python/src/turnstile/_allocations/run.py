@@ -174,9 +174,6 @@ class AllocationRun:
 
     def _unregister(self) -> None:
         status = self._report_end(self._token)
-        if status == 404 and isinstance(self.error, Closed):
-            # Nodes of former releases can only remove the latest run.
-            status, _ = call_json(self._node, self._credentials, "DELETE", self._path, None)
         if status < 300 and self._file is not None:
             self._file.remove()
 

@@ -19,14 +19,7 @@ from .._base import time
 from .._base.answer import fail
 from .._check import NANOS
 from .._wire.grpc import PROTOCOL_ERROR
-from .._wire.messages import (
-    LOST_AFTER,
-    UNIMPLEMENTED,
-    Grant,
-    is_not_found,
-    to_seconds,
-    upgrade_needed,
-)
+from .._wire.messages import LOST_AFTER, Grant, is_not_found, to_seconds
 from .._wire.pending import NO_ANSWER, UnaryCall
 from ..errors import InvalidInput, Refused, TurnstileError, Unavailable
 from ..v1 import throttle_pb2 as v1
@@ -169,8 +162,6 @@ class HoldCalls:
             if isinstance(error, Unavailable) or (is_end and not is_not_found(error)):
                 errand.error = error
                 self._retries.append((time.monotonic() + RETRY_SECONDS, errand))
-            elif isinstance(error, Refused) and error.reason == f"gRPC code {UNIMPLEMENTED}":
-                self._finish(errand, upgrade_needed("holds"))
             else:
                 self._finish(errand, error)
 

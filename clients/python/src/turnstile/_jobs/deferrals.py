@@ -44,7 +44,7 @@ class Deferral:
     turn: float
     """The time from the error until slightly before the job's turn, in seconds."""
     poll_target: PollTarget | None = field(default=None, compare=False)
-    """The call for which the next run polls. Not set if the node does not support polls."""
+    """The call for which the next run polls. Not set without a ticket, or by a fake."""
     at: float = field(default_factory=time.monotonic, compare=False)
     """When the request failed, by ``time.monotonic``."""
 

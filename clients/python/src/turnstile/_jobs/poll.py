@@ -33,7 +33,7 @@ def send_poll(poll: Poll) -> Deferred | None:
             return None
         return asyncio.run(send_poll_async(poll))
     try:
-        # An older node does not know polls, and grants the request if the limit has capacity.
+        # A fake does not know polls, and grants the request if the limit has capacity.
         poll.template.acquire(_request(poll)).give_back()
     except TurnstileError as error:
         return error if isinstance(error, Deferred) else None

@@ -303,8 +303,8 @@ class Wait:
         return not seat or seat.try_take()
 
     def _must_give_back(self) -> bool:
-        # A deferral may have become necessary during the wait. But if an older node has granted a
-        # poll, the call proceeds, because the next poll would be granted too.
+        # A deferral may have become necessary during the wait. But if a fake has granted a poll,
+        # the call proceeds, because the next poll would be granted too.
         return (
             self._may_defer
             and not self._is_deferral_forced

@@ -34,13 +34,11 @@ from .._wire.messages import (
     ALREADY_EXISTS,
     NOT_FOUND,
     Grant,
-    explain_refusal,
     is_out_of_service,
     set_duration,
     to_error,
     to_not_now,
     to_session_failure,
-    upgrade_needed,
 )
 from .._wire.pending import NO_ANSWER, HeldSlot, PendingAcquire, PendingRequest, UnaryCall
 from ..errors import (
@@ -159,9 +157,9 @@ class SessionProtocol:
         return self._pending.values()
 
     @property
-    def has_pending_releases(self) -> bool:
+    def has_pending_give_backs(self) -> bool:
         """Whether a slot of an earlier session is on its way back."""
-        return any(call.method == "Release" for call in self._unary_calls)
+        return any(call.method == "GiveBack" for call in self._unary_calls)
 
     @property
     def is_open(self) -> bool:
@@ -639,10 +637,6 @@ class SessionProtocol:
         slot = HeldSlot(self._session_number, pending.request_id, grant)
         slot.received_at = time.monotonic_ns()
         self._remove(pending, slot)
-        if pending.is_scoped and not granted.grant.is_scoped:
-            self.give_back(slot)
-            pending.fail(upgrade_needed())
-            return
         if grant.is_stale:
             self._admission.remove_held(slot)
             self._resend(pending, grant, is_open=True)
@@ -686,5 +680,4 @@ class SessionProtocol:
             self._add(pending)
             self._send_or_park(pending, with_age=True, is_resend=True)
         else:
-            error = to_error(failed.code, failed.message, failed.status_details)
-            pending.fail(explain_refusal(error, pending.connection))
+            pending.fail(to_error(failed.code, failed.message, failed.status_details))

@@ -525,7 +525,7 @@ class Session:
             self._run_once(ends_at)
         ends_at = time.monotonic() + ANSWER_TIMEOUT_SECONDS
         # These may need a new connection first.
-        while self._protocol.has_pending_releases and time.monotonic() < ends_at:
+        while self._protocol.has_pending_give_backs and time.monotonic() < ends_at:
             self._run_once(ends_at)
         link = self._link
         if link is None:

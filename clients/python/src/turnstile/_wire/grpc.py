@@ -41,6 +41,9 @@ UNAVAILABLE_HTTP_STATUSES = frozenset({408, 429, 502, 503, 504})
 
 UNKNOWN = 2
 
+USER_AGENT = "turnstile-python/0.6.0"
+"""States the release to nodes. A vendored or frozen package has no metadata to read it from."""
+
 HEARTBEATS_HEADER = "turnstile-heartbeats"
 """Asks for, and promises, an empty message each second. A proxy only answers pings."""
 
@@ -172,7 +175,7 @@ class GrpcConnection:
                 (":authority", self._authority),
                 ("te", "trailers"),
                 ("content-type", "application/grpc+proto"),
-                ("user-agent", "turnstile-python"),
+                ("user-agent", USER_AGENT),
                 *self._headers.items(),
                 *headers,
             ],

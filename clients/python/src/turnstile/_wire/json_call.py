@@ -11,7 +11,14 @@ from typing import Any
 from .._started.nodes import find_address, forget_address
 from ..credentials import Credentials, has_tls, headers, tls_context
 from .faults import to_failure
-from .grpc import CHECK_ADDRESS, PROTOCOL_ERROR, UNAVAILABLE_HTTP_STATUSES, NodeFailed, NodeFault
+from .grpc import (
+    CHECK_ADDRESS,
+    PROTOCOL_ERROR,
+    UNAVAILABLE_HTTP_STATUSES,
+    USER_AGENT,
+    NodeFailed,
+    NodeFault,
+)
 from .link import split_address
 
 REPLY_TIMEOUT_SECONDS = 2.0
@@ -65,6 +72,7 @@ def call_http(
     content = "" if body is None else json.dumps(body)
     fields = {
         "Host": f"[{host}]:{port}" if ":" in host else f"{host}:{port}",
+        "User-Agent": USER_AGENT,
         "Content-Type": "application/json",
         "Content-Length": len(content),
         **headers(credentials),

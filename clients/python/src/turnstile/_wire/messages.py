@@ -22,7 +22,6 @@ LOST_AFTER = 0.9
 NOT_FOUND = 5
 ALREADY_EXISTS = 6
 ABORTED = 10
-UNIMPLEMENTED = 12
 
 _LOST_CODES = (1, 4, UNAVAILABLE)
 """CANCELLED, DEADLINE_EXCEEDED and UNAVAILABLE: a session was cut off, or its node can't serve."""
@@ -55,7 +54,6 @@ def _duration_nanos(duration: Duration) -> int:
 
 def to_limit(limit: RateLimit) -> v1.RateLimit:
     """Converts a limit. Fields that are ``None`` stay unset, and get the defaults of the nodes."""
-    # The fields of the other kinds stay unset, so that a former release refuses a new kind.
     if limit.max_concurrent is not None:
         message = v1.RateLimit(max_concurrent=limit.max_concurrent)
         if limit.lease_seconds is not None:
@@ -127,27 +125,6 @@ def _new_acquire(connection: Connection) -> v1.Acquire:
         message.fairness_key = connection.fairness_key
         message.fairness_weight = connection.fairness_weight or 1
     return message
-
-
-def upgrade_needed(feature: str = "scopes and fairness keys") -> errors.Refused:
-    """The error for a node that does not know a feature."""
-    message = f"the node runs a release without {feature}: upgrade all nodes"
-    return errors.Refused(message, "UPGRADE_NEEDED")
-
-
-def explain_refusal(error: errors.TurnstileError, connection: Connection) -> errors.TurnstileError:
-    """A former release refuses a newer kind of limit for its missing window. Returns an error with
-    the real cause in that case, and otherwise the node's own.
-    """
-    if not isinstance(error, errors.InvalidInput):
-        return error
-    stated = [("", connection.rate_limits)]
-    stated += [(f"scopes[{at}].", scope.rate_limits) for at, scope in enumerate(connection.scopes)]
-    for path, limits in stated:
-        for index, limit in enumerate(limits):
-            if error.field == f"{path}limits[{index}].window" and not limit.window_seconds:
-                return upgrade_needed("calendar quotas" if limit.per else "concurrency limits")
-    return error
 
 
 # Not frozen, because that would double the time to create one.
@@ -258,7 +235,7 @@ def describe_blocker(blocked_by: v1.Blocker) -> str:
 
 
 def _describe_limit(limit: v1.RateLimit, count_in_force: int = 0) -> str:
-    # Nodes fill in the count and the window of every kind, for former clients.
+    # The kind comes first, because nodes fill in a count and a window for every kind.
     if limit.HasField("max_concurrent"):
         return f"{limit.max_concurrent} concurrent call{'' if limit.max_concurrent == 1 else 's'}"
     count = f"{count_in_force or limit.request_count}{_COUNTED.get(limit.dimension, '')}"

@@ -28,7 +28,7 @@ _DEFER_GRACE_SECONDS = 5.0
 a ticket. A node waits as long for the owner.
 """
 
-_RELEASE_TIMEOUT_SECONDS = 10.0
+_GIVE_BACK_TIMEOUT_SECONDS = 10.0
 
 NO_ANSWER = "no node answered"
 
@@ -220,7 +220,7 @@ class PendingAcquire:
 
     @property
     def is_scoped(self) -> bool:
-        """Whether it has scopes or a fairness key, which former releases ignore."""
+        """Whether it has scopes or a fairness key."""
         return bool(self.connection.scopes or self.connection.fairness_key)
 
     @property
@@ -335,11 +335,9 @@ class UnaryCall:
     @classmethod
     def give_back(cls, slot: HeldSlot) -> UnaryCall:
         """A call that returns a slot by its permit."""
-        # Nodes of former releases do not know the name `GiveBack`.
-        request = v1.ReleaseRequest(permit=slot.grant.permit)
-        return cls(
-            "Release", request.SerializeToString(), time.monotonic() + _RELEASE_TIMEOUT_SECONDS
-        )
+        request = v1.GiveBackRequest(permit=slot.grant.permit)
+        expires_at = time.monotonic() + _GIVE_BACK_TIMEOUT_SECONDS
+        return cls("GiveBack", request.SerializeToString(), expires_at)
 
 
 PendingRequest: TypeAlias = PendingAcquire | UnaryCall
