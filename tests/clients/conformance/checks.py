@@ -89,7 +89,7 @@ def _same_limits(sent: Iterable[v1.RateLimit], given: list[dict[str, Any]]) -> N
 
 
 def _limit(limit: v1.RateLimit) -> dict[str, Any]:
-    """Has the fields of all kinds, because a former node would misread a mix of them."""
+    """Has the fields of all kinds, so that a mix of them differs from the stated limit."""
     dimension = v1.Dimension.Name(limit.dimension or v1.DIMENSION_UNITS)
     fields = {
         "count": limit.request_count or None,

@@ -63,6 +63,8 @@ def throttled(request_id: str, options: Options) -> v1.SessionResponse:
         blocked_by=json_format.ParseDict(options.get("blocked_by", {}), v1.Blocker()),
         ticket=options.get("ticket", ""),
     )
+    if message.ticket:
+        message.look_after.CopyFrom(message.retry_after)
     return _altered(v1.SessionResponse(request_id=request_id, throttled=message), options)
 
 

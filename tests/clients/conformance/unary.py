@@ -31,7 +31,7 @@ def on_call(records: Records, node_id: int, stream: Stream, encoded: bytes) -> N
         records.add_report(v1.ObserveRequest.FromString(encoded))
         _finish(stream, v1.ObserveResponse())
         return
-    if stream.method in ("GiveBack", "Release"):
+    if stream.method == "GiveBack":
         kind, message = "give_back", v1.GiveBackRequest.FromString(encoded)
         request, answer = _request_of(records, stream, message.permit), v1.GiveBackResponse()
     elif stream.method == "EndHold":
@@ -39,7 +39,7 @@ def on_call(records: Records, node_id: int, stream: Stream, encoded: bytes) -> N
         request, answer = _request_of(records, stream, message.permit), v1.EndHoldResponse()
         _hold_of(request, stream)
     else:
-        require(stream.method == "Reconcile", f"{stream.method} is not a call about a permit")
+        require(stream.method == "Reconcile", f"a client must not call {stream.method}")
         kind, message = "reconcile", v1.ReconcileRequest.FromString(encoded)
         request = _request_of(records, stream, message.permit)
         answer = reconciled(request, message.usage)

@@ -16,27 +16,13 @@
     - node: granted a
     - result: granted a
 
-- name: a grant that ignores scopes or a fairness key is given back
-  needs: [errors, scopes]
-  steps:
-    - {program: acquire a, scopes: [{name: site, limit: 1}]}
-    - {program: acquire b, fairness_key: acme}
-    - program: acquire c
-    - client: acquire a b c
-    - {node: granted a b c, without: granted.grant.is_scoped}
-    - client: give_back a b
-    - {result: error a b, reason: UPGRADE_NEEDED}
-    - result: granted c
-
-- name: a try with scopes does not fail open at a node of a former release
+- name: a try does not fail open while the nodes need an upgrade
   needs: [errors, tries, scopes]
   steps:
-    - {program: try a b, scopes: [{name: site}], fail_open: true}
-    - client: acquire a b
-    - {node: granted a, without: granted.grant.is_scoped}
-    - client: give_back a
-    - {node: failed b, code: FAILED_PRECONDITION, reason: UPGRADE_NEEDED}
-    - {result: error a b, reason: UPGRADE_NEEDED}
+    - {program: try a, scopes: [{name: site}], fail_open: true}
+    - client: acquire a
+    - {node: failed a, code: FAILED_PRECONDITION, reason: UPGRADE_NEEDED}
+    - {result: error a, reason: UPGRADE_NEEDED}
 
 - name: wrong scopes and weights are refused before anything is sent
   needs: [errors, scopes]
@@ -75,22 +61,6 @@
     - client: acquire second
     - node: granted second
     - result: granted second
-
-- name: a node of release 0.2.0 may refuse scopes in the opposite order of another caller
-  needs: [errors, scopes]
-  steps:
-    - {program: acquire first, connection: a, scopes: [{name: x}, {name: y}]}
-    - client: acquire first
-    - node: granted first
-    - result: granted first
-    - {program: acquire second, connection: a, scopes: [{name: y}, {name: x}]}
-    - client: acquire second
-    - node: failed second
-      code: INVALID_ARGUMENT
-      reason: BAD_INPUT
-      field: acquire.scopes
-      metadata: {scope: y, other_scope: x}
-    - {result: error second, reason: BAD_INPUT}
 
 - name: a full scope is named, charges nothing and blocks no other scope
   needs: [errors, deadlines, scopes]
