@@ -31,8 +31,8 @@ pub struct Scope {
 /// One limit of a connection, of one of three kinds: `request_count` per `window`, `request_count`
 /// per calendar period `per`, or `max_concurrent` calls at once.
 ///
-/// A request leaves the fields of the other kinds unset, so that a former release refuses a kind
-/// that it does not know. A response fills in `request_count` and `window` for former clients.
+/// A request leaves the fields of the other kinds unset. A response fills in `request_count` and
+/// `window` for every kind.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RateLimit {
     /// Maximum number of units or tokens per window or period, at least 1; the capacity of a bucket.
@@ -120,8 +120,6 @@ pub struct Acquire {
     ///
     /// Every response repeats the id exactly as it was sent. A UUID is the same id with and without
     /// hyphens, in upper and lower case. Any other text must be repeated exactly.
-    ///
-    /// Deprecated: 16 bytes that are not UTF-8 are the bits of a UUID, and are repeated as bytes.
     #[prost(string, tag = "1")]
     pub request_id: ::prost::alloc::string::String,
     /// Connection to acquire a slot of. Required.
@@ -192,18 +190,17 @@ pub struct Acquire {
     /// Text that operators see in the list of waiters, such as the name of a job; at most 256 bytes.
     #[prost(string, tag = "18")]
     pub label: ::prost::alloc::string::String,
-    /// What the request is to the job that makes it. For sessions; not allowed for a try. Former
-    /// releases ignore it.
+    /// What the request is to the job that makes it. For sessions; not allowed for a try.
     #[prost(enumeration = "JobCall", tag = "19")]
     pub job_call: i32,
     /// How long the caller takes to look at a grant, if that has made the client give back two of its
     /// grants in a row. The request then gets a delivery bound that allows for this time. For
-    /// sessions; former releases ignore it.
+    /// sessions.
     #[prost(message, optional, tag = "20")]
     pub lateness: ::core::option::Option<::prost_types::Duration>,
     /// Time at which the program made the call, by the clock of `SessionRequest.stamp_nanos`. The
     /// request ranks by this time if it reaches its owner more than 20 ms later, or has `waited`. For
-    /// sessions; former releases ignore it.
+    /// sessions.
     #[prost(fixed64, optional, tag = "21")]
     pub made_at_nanos: ::core::option::Option<u64>,
 }
@@ -252,8 +249,7 @@ pub struct Grant {
     /// Opaque token for later calls about this grant, at most 1 KB, or 2 KB with scopes.
     #[prost(bytes = "vec", tag = "9")]
     pub permit: ::prost::alloc::vec::Vec<u8>,
-    /// True if the acquire had `scopes` or a `fairness_key`. Former releases ignore both, so a caller
-    /// that has sent one must give back a grant without this mark.
+    /// True if the acquire had `scopes` or a `fairness_key`.
     #[prost(bool, tag = "10")]
     pub is_scoped: bool,
     /// Set if the grant has a hold: it takes a place of a limit on concurrent calls until its end, or
@@ -526,10 +522,10 @@ pub struct ExplainResponse {
     #[prost(uint64, tag = "5")]
     pub deferred_ahead: u64,
     /// What blocks the request. If it names a scope, `position` and `ahead` are those within that
-    /// scope. With fair turns they are estimates. Former releases do not set it.
+    /// scope. With fair turns they are estimates.
     #[prost(message, optional, tag = "6")]
     pub blocked_by: ::core::option::Option<Blocker>,
-    /// Why the request waits, in more detail. Former releases do not set it.
+    /// Why the request waits, in more detail.
     #[prost(message, optional, tag = "7")]
     pub cause: ::core::option::Option<Cause>,
 }
@@ -795,7 +791,7 @@ pub struct Throttled {
     #[prost(string, tag = "3")]
     pub ticket: ::prost::alloc::string::String,
     /// Set with `ticket`: time after which the estimate is too old to sleep on. If that is earlier than
-    /// `retry_after`, send the ticket with JOB_CALL_LOOK then. Former releases do not set it.
+    /// `retry_after`, send the ticket with JOB_CALL_LOOK then.
     #[prost(message, optional, tag = "4")]
     pub look_after: ::core::option::Option<::prost_types::Duration>,
 }
@@ -951,8 +947,7 @@ pub enum JobCall {
     /// goes before all other kinds of requests, and after the calls of jobs that have begun earlier.
     Later = 2,
     /// No call: the job asks when its turn is. The request is deferred immediately and takes no slot.
-    /// Its `retry_after` is 0 s if there is room now. Set `defer_after` to 0 s for former releases, and
-    /// give their grant back.
+    /// Its `retry_after` is 0 s if there is room now.
     Look = 3,
 }
 impl JobCall {
@@ -1317,8 +1312,7 @@ pub mod throttle_service_client {
                 .insert(GrpcMethod::new("turnstile.v1.ThrottleService", "GiveBack"));
             self.inner.unary(req, path, codec).await
         }
-        /// Deprecated: use GiveBack, which does the same. Nodes that answer GiveBack with UNIMPLEMENTED
-        /// know only this name.
+        /// Deprecated: use GiveBack, which does the same. The clients of release 0.5.0 call this.
         #[deprecated]
         pub async fn release(
             &mut self,
@@ -1543,8 +1537,7 @@ pub mod throttle_service_server {
             tonic::Response<super::GiveBackResponse>,
             tonic::Status,
         >;
-        /// Deprecated: use GiveBack, which does the same. Nodes that answer GiveBack with UNIMPLEMENTED
-        /// know only this name.
+        /// Deprecated: use GiveBack, which does the same. The clients of release 0.5.0 call this.
         async fn release(
             &self,
             request: tonic::Request<super::ReleaseRequest>,
@@ -2245,7 +2238,7 @@ pub struct GetStatusResponse {
     /// Release version of this node, such as "1.2.3".
     #[prost(string, tag = "20")]
     pub release: ::prost::alloc::string::String,
-    /// Name of this node, by default that of its host or pod. Not set by former releases.
+    /// Name of this node, by default that of its host or pod.
     #[prost(string, optional, tag = "21")]
     pub name: ::core::option::Option<::prost::alloc::string::String>,
     /// The nodes that this one has seen leave the ring, and that have not returned: those of the last
@@ -2259,7 +2252,7 @@ pub struct NodeExit {
     /// Id of the node.
     #[prost(string, tag = "1")]
     pub node: ::prost::alloc::string::String,
-    /// Its name. Not set if it has never answered, or its release has no names.
+    /// Its name. Not set if it has never answered.
     #[prost(string, optional, tag = "2")]
     pub name: ::core::option::Option<::prost::alloc::string::String>,
     /// Time since it left the ring.
@@ -2287,7 +2280,7 @@ pub struct Peer {
     /// Round-trip time of the last answer. Not set if there was none.
     #[prost(message, optional, tag = "5")]
     pub round_trip: ::core::option::Option<::prost_types::Duration>,
-    /// Name of that node. Not set if none has answered, or its release has no names.
+    /// Name of that node. Not set if none has answered.
     #[prost(string, optional, tag = "6")]
     pub name: ::core::option::Option<::prost::alloc::string::String>,
 }
@@ -2368,7 +2361,7 @@ pub struct SetLimitsResponse {
     #[prost(bool, tag = "1")]
     pub has_replaced: bool,
     /// Number of known connections that the pattern matches, or of scopes if it has a scope. Not set
-    /// while a former release takes part, or if they could not be counted in time.
+    /// if they could not be counted in time.
     #[prost(uint64, optional, tag = "2")]
     pub matched: ::core::option::Option<u64>,
     /// Limits that the callers of these have stated, and that no longer apply. A few of each kind.
@@ -2484,8 +2477,7 @@ pub struct ListConnectionsResponse {
     /// Ids of the nodes that did not answer in time. Their connections are missing from the list.
     #[prost(string, repeated, tag = "2")]
     pub missing: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// Number of waiting requests at all owners that have answered. Not set while a former release
-    /// takes part.
+    /// Number of waiting requests at all owners that have answered.
     #[prost(uint64, optional, tag = "3")]
     pub waiters: ::core::option::Option<u64>,
 }
@@ -2694,8 +2686,7 @@ pub struct GetConnectionResponse {
     /// limits that callers declare apply.
     #[prost(message, optional, tag = "2")]
     pub policy: ::core::option::Option<LimitPolicy>,
-    /// The calls that hold its places. Not set while a former release takes part, or if the owner has
-    /// not answered in time.
+    /// The calls that hold its places. Not set if the owner has not answered in time.
     #[prost(message, optional, tag = "3")]
     pub holders: ::core::option::Option<HolderList>,
 }
@@ -2806,11 +2797,9 @@ pub struct Upstream {
     #[prost(bool, tag = "20")]
     pub rewrite_urls: bool,
     /// Queues, limits and costs by method and path, at most 64. The first route that matches applies.
-    /// FAILED_PRECONDITION until all nodes run a release that knows routes.
     #[prost(message, repeated, tag = "21")]
     pub routes: ::prost::alloc::vec::Vec<UpstreamRoute>,
     /// Scopes that each request also counts against. With those of a route, at most 4.
-    /// FAILED_PRECONDITION until all nodes run a release that knows scopes.
     #[prost(message, repeated, tag = "22")]
     pub scopes: ::prost::alloc::vec::Vec<UpstreamScope>,
     /// Parts of a request that name its tenant, as in `UpstreamScope.by`. Tenants take turns, and the
@@ -3086,7 +3075,7 @@ pub struct CountedUnits {
     #[prost(uint32, tag = "1")]
     pub amount: u32,
     /// Milliseconds until they leave the window. For a bucket: until one window after they were
-    /// charged. Exactly 8 days stand for a whole window, because release 0.2.0 cuts times to that.
+    /// charged. Exactly 8 days stand for a whole window, because exports of 0.2.0 cut times to that.
     #[prost(uint32, tag = "2")]
     pub remaining_millis: u32,
     /// The same time, up to 367 days, if it is too long for `remaining_millis`.
@@ -3152,7 +3141,7 @@ pub struct ImportStateResponse {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
 pub enum ExitCause {
-    /// The cause is not known, for example because a node of a former release took part.
+    /// The cause is not known.
     Unspecified = 0,
     /// It handed its connections over, as at a shutdown.
     Drained = 1,
@@ -3546,8 +3535,7 @@ pub mod admin_service_client {
             self.inner.unary(req, path, codec).await
         }
         /// Forgets all charges of a connection, for example after a wrong report of tokens. Its pauses and
-        /// its limits stay, and so do the charges of its scopes. FAILED_PRECONDITION until all nodes run a
-        /// release that can do this.
+        /// its limits stay, and so do the charges of its scopes.
         pub async fn reset_connection(
             &mut self,
             request: impl tonic::IntoRequest<super::ResetConnectionRequest>,
@@ -3655,7 +3643,6 @@ pub mod admin_service_client {
             self.inner.unary(req, path, codec).await
         }
         /// Returns a page of the requests that wait for a connection, each with the cause of its wait.
-        /// FAILED_PRECONDITION until all nodes run a release that can do this.
         pub async fn list_waiters(
             &mut self,
             request: impl tonic::IntoRequest<super::ListWaitersRequest>,
@@ -3905,8 +3892,7 @@ pub mod admin_service_server {
             tonic::Status,
         >;
         /// Forgets all charges of a connection, for example after a wrong report of tokens. Its pauses and
-        /// its limits stay, and so do the charges of its scopes. FAILED_PRECONDITION until all nodes run a
-        /// release that can do this.
+        /// its limits stay, and so do the charges of its scopes.
         async fn reset_connection(
             &self,
             request: tonic::Request<super::ResetConnectionRequest>,
@@ -3944,7 +3930,6 @@ pub mod admin_service_server {
             tonic::Status,
         >;
         /// Returns a page of the requests that wait for a connection, each with the cause of its wait.
-        /// FAILED_PRECONDITION until all nodes run a release that can do this.
         async fn list_waiters(
             &self,
             request: tonic::Request<super::ListWaitersRequest>,
@@ -5089,9 +5074,8 @@ pub mod state_service_client {
             self.inner.unary(req, path, codec).await
         }
         /// Merges some entries of an export into the cluster: all of them, or none if one is invalid. A
-        /// repeated request adds no charges and prolongs no pause. FAILED_PRECONDITION until all nodes run
-        /// a release that can import. RESOURCE_EXHAUSTED if the cluster has no room for some entries; the
-        /// others are merged then.
+        /// repeated request adds no charges and prolongs no pause. RESOURCE_EXHAUSTED if the cluster has
+        /// no room for some entries; the others are merged then.
         pub async fn import_state(
             &mut self,
             request: impl tonic::IntoRequest<super::ImportStateRequest>,
@@ -5143,9 +5127,8 @@ pub mod state_service_server {
             tonic::Status,
         >;
         /// Merges some entries of an export into the cluster: all of them, or none if one is invalid. A
-        /// repeated request adds no charges and prolongs no pause. FAILED_PRECONDITION until all nodes run
-        /// a release that can import. RESOURCE_EXHAUSTED if the cluster has no room for some entries; the
-        /// others are merged then.
+        /// repeated request adds no charges and prolongs no pause. RESOURCE_EXHAUSTED if the cluster has
+        /// no room for some entries; the others are merged then.
         async fn import_state(
             &self,
             request: tonic::Request<super::ImportStateRequest>,
@@ -7054,7 +7037,7 @@ pub struct Sender {
     #[prost(uint32, optional, tag = "7")]
     pub oldest_protocol: ::core::option::Option<u32>,
     /// Node id of the replica that has forwarded the message, because the sender has no link to the
-    /// receiver. Releases up to 0.4.0 forward nothing, but accept forwarded messages.
+    /// receiver.
     #[prost(fixed64, optional, tag = "8")]
     pub via: ::core::option::Option<u64>,
 }
@@ -7101,18 +7084,17 @@ pub struct GreetResponse {
     /// finds the others from here.
     #[prost(string, repeated, tag = "3")]
     pub addresses: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// The formats that the sender speaks. Not set by release 0.1.0, which speaks format 8 if it
-    /// knows CALL_KIND_GREET, and format 3 otherwise.
+    /// The formats that the sender speaks. A sender that states none is refused.
     #[prost(message, optional, tag = "4")]
     pub formats: ::core::option::Option<Formats>,
-    /// The sender's part in healing. Not set by release 0.1.0.
+    /// The sender's part in healing.
     #[prost(message, optional, tag = "5")]
     pub healing: ::core::option::Option<Healing>,
-    /// The sender's wall clock. Not set by release 0.1.0.
+    /// The sender's wall clock.
     #[prost(message, optional, tag = "6")]
     pub wall_clock: ::core::option::Option<WallClock>,
     /// The sender's name, for people. The receiver escapes its control characters, and cuts it after
-    /// 253 characters. Not set by former releases.
+    /// 253 characters.
     #[prost(string, optional, tag = "7")]
     pub name: ::core::option::Option<::prost::alloc::string::String>,
     /// Why nodes have left the ring lately, at most 8.
@@ -7153,7 +7135,7 @@ pub struct Healing {
     /// For how long the node's mandate lasts if nothing renews it.
     #[prost(uint64, tag = "7")]
     pub mandate_left_millis: u64,
-    /// The node's `heal_delay`. Zero if it does not heal, or its release has no such setting.
+    /// The node's `heal_delay`. Zero if it does not heal.
     #[prost(uint64, tag = "8")]
     pub delay_millis: u64,
     /// True if the node's cluster began empty, and grants nothing yet.
@@ -7210,7 +7192,7 @@ pub struct LogPosition {
 /// The versions of the nodes' own binary encoding that a node reads and writes.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Formats {
-    /// The node's release, such as `0.2.0`.
+    /// The node's release, such as `1.2.3`.
     #[prost(string, tag = "1")]
     pub release: ::prost::alloc::string::String,
     /// Oldest format.
@@ -7241,11 +7223,11 @@ pub struct NodeStatus {
     /// Newest level that the node's release supports. 0 is read as 1.
     #[prost(uint32, tag = "6")]
     pub newest_level: u32,
-    /// The node's health. Not set while it starts, and by releases up to 0.3.0.
+    /// The node's health. Not set while it starts.
     #[prost(message, optional, tag = "7")]
     pub vitals: ::core::option::Option<Vitals>,
     /// True if the node's pod has begun to stop. The node serves until it leaves or is killed, but
-    /// other nodes should take its vote and its connections. Not set by releases up to 0.4.0.
+    /// other nodes should take its vote and its connections.
     #[prost(bool, tag = "8")]
     pub is_stopping: bool,
     /// Set by a leader with a quorum: the ids of replicas whose logs lack entries that they have
@@ -7253,7 +7235,6 @@ pub struct NodeStatus {
     #[prost(fixed64, repeated, tag = "9")]
     pub reverted: ::prost::alloc::vec::Vec<u64>,
     /// True if the node has no memory for further connections in its ledger. Owners then admit none.
-    /// Not set by releases up to 0.4.0.
     #[prost(bool, tag = "10")]
     pub is_ledger_full: bool,
 }
@@ -7380,9 +7361,6 @@ pub struct Unexamined {
     /// Its id and its name, for people.
     #[prost(string, tag = "2")]
     pub description: ::prost::alloc::string::String,
-    /// True if its release does not know the request.
-    #[prost(bool, tag = "3")]
-    pub is_former_release: bool,
 }
 /// What a node reports about itself.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -7876,9 +7854,6 @@ pub struct RoutedReading {
     /// What is left of it.
     #[prost(uint32, tag = "4")]
     pub remaining: u32,
-    /// The window that the platform names, if it does.
-    #[prost(message, optional, tag = "5")]
-    pub window: ::core::option::Option<::prost_types::Duration>,
     /// Shortest window that the response names, or implies by the rate of a bucket's refill.
     #[prost(message, optional, tag = "9")]
     pub shortest_window: ::core::option::Option<::prost_types::Duration>,
@@ -8008,14 +7983,11 @@ pub struct RoutedAdjustment {
     #[prost(fixed64, tag = "2")]
     pub epoch: u64,
     /// Further changes of the connection or its scopes, for the same entry of the log. Only their
-    /// `key` and `adjustment` count. An owner before 0.3.0 ignores them.
+    /// `key` and `adjustment` count.
     #[prost(message, repeated, tag = "11")]
     pub together: ::prost::alloc::vec::Vec<RoutedAdjustment>,
     /// The change.
-    #[prost(
-        oneof = "routed_adjustment::Adjustment",
-        tags = "3, 4, 5, 6, 7, 8, 9, 10, 12"
-    )]
+    #[prost(oneof = "routed_adjustment::Adjustment", tags = "3, 4, 5, 6, 7, 8, 9, 10")]
     pub adjustment: ::core::option::Option<routed_adjustment::Adjustment>,
 }
 /// Nested message and enum types in `RoutedAdjustment`.
@@ -8047,9 +8019,6 @@ pub mod routed_adjustment {
         /// Begins the lease of a hold anew.
         #[prost(message, tag = "10")]
         Renew(super::RoutedHold),
-        /// Counts a charge of the previous owner for longer. Only release 0.4.0 sends it.
-        #[prost(message, tag = "12")]
-        Report(super::RoutedChargeStart),
     }
 }
 /// The id of a hold.
@@ -8061,31 +8030,6 @@ pub struct RoutedHold {
     /// Sequence number of the grant.
     #[prost(uint64, tag = "2")]
     pub grant_number: u64,
-}
-/// When the calls of a charge started and returned. All ages count from the charge.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct RoutedChargeStart {
-    /// Ledger time of the charge, in nanoseconds.
-    #[prost(uint64, tag = "1")]
-    pub charged_at_nanos: u64,
-    /// The delivery bound of the charge.
-    #[prost(message, optional, tag = "2")]
-    pub delivery: ::core::option::Option<::prost_types::Duration>,
-    /// The age at which the last call started.
-    #[prost(message, optional, tag = "3")]
-    pub age: ::core::option::Option<::prost_types::Duration>,
-    /// The age at which the last call returned. Unset if no call has reported its duration.
-    #[prost(message, optional, tag = "4")]
-    pub returned_by: ::core::option::Option<::prost_types::Duration>,
-    /// Whether all calls have reported their duration.
-    #[prost(bool, tag = "5")]
-    pub is_complete: bool,
-    /// Set if the report is only about some slow calls: by how much they may have been delayed.
-    #[prost(message, optional, tag = "6")]
-    pub excess: ::core::option::Option<::prost_types::Duration>,
-    /// What these slow calls cost together. Required with `excess`.
-    #[prost(message, optional, tag = "7")]
-    pub delayed_cost: ::core::option::Option<RoutedCost>,
 }
 /// A hold whose lease has begun anew.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -8298,7 +8242,7 @@ pub struct RoutedAdjusted {
     #[prost(message, repeated, tag = "10")]
     pub together: ::prost::alloc::vec::Vec<RoutedAdjusted>,
     /// The result.
-    #[prost(oneof = "routed_adjusted::Outcome", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 11")]
+    #[prost(oneof = "routed_adjusted::Outcome", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9")]
     pub outcome: ::core::option::Option<routed_adjusted::Outcome>,
 }
 /// Nested message and enum types in `RoutedAdjusted`.
@@ -8333,9 +8277,6 @@ pub mod routed_adjusted {
         /// The lease of a hold has begun anew.
         #[prost(message, tag = "9")]
         Renewed(super::RoutedRenewed),
-        /// The charge counts by this report.
-        #[prost(message, tag = "11")]
-        Reported(super::RoutedChargeStart),
     }
 }
 /// A slot that was returned.
@@ -8379,7 +8320,7 @@ pub struct RoutedRefusal {
     /// The reason.
     #[prost(
         oneof = "routed_refusal::Reason",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13"
     )]
     pub reason: ::core::option::Option<routed_refusal::Reason>,
 }
@@ -8428,9 +8369,6 @@ pub mod routed_refusal {
         /// The ticket of the request is overdue.
         #[prost(message, tag = "13")]
         TicketOverdue(super::RoutedEnd),
-        /// Other callers list `scope` after the scope with this name, and the request before it.
-        #[prost(string, tag = "14")]
-        ScopeOrder(::prost::alloc::string::String),
     }
 }
 /// The earliest time of a retry, and what blocks the request.
@@ -8570,8 +8508,6 @@ pub enum CallKind {
     Commit = 2,
     /// A message of founding: the Paxos round that chooses the first voters.
     Found = 3,
-    /// Tells a voter to start an election now, because the leader is leaving. Has no body.
-    TriggerElection = 4,
     /// An administrative query about connections or limits.
     AdminQuery = 5,
     /// A GreetRequest, answered with a GreetResponse.
@@ -8592,7 +8528,6 @@ impl CallKind {
             Self::Raft => "CALL_KIND_RAFT",
             Self::Commit => "CALL_KIND_COMMIT",
             Self::Found => "CALL_KIND_FOUND",
-            Self::TriggerElection => "CALL_KIND_TRIGGER_ELECTION",
             Self::AdminQuery => "CALL_KIND_ADMIN_QUERY",
             Self::Greet => "CALL_KIND_GREET",
             Self::CatchUp => "CALL_KIND_CATCH_UP",
@@ -8606,7 +8541,6 @@ impl CallKind {
             "CALL_KIND_RAFT" => Some(Self::Raft),
             "CALL_KIND_COMMIT" => Some(Self::Commit),
             "CALL_KIND_FOUND" => Some(Self::Found),
-            "CALL_KIND_TRIGGER_ELECTION" => Some(Self::TriggerElection),
             "CALL_KIND_ADMIN_QUERY" => Some(Self::AdminQuery),
             "CALL_KIND_GREET" => Some(Self::Greet),
             "CALL_KIND_CATCH_UP" => Some(Self::CatchUp),
