@@ -12,11 +12,11 @@ TEST = -$(STAGE)
 # The suites take the binary that is there, and so do not wait for the lock of the build folder.
 SUITE := make --keep-going --old-file=test-program --old-file=kubernetes-binary
 
-NEWEST_RELEASE := $(shell sed -n 's/^RELEASES = .*"\(.*\)".*/\1/p' tests/compatibility/upgrade/releases.py)
+PREVIOUS_RELEASE := $(shell sed -n 's/^PREVIOUS = .*"\(.*\)".*/\1/p' tests/compatibility/upgrade/releases.py)
 
 # The tests that bound real time run last, on an idle machine.
 timed: rust
-	$(TEST) $(SUITE) smoke-timed test-upgrade-timed
+	$(TEST) $(SUITE) smoke-timed
 
 format:
 	$(STAGE) make lint-format proto-check
@@ -37,7 +37,7 @@ lint-rust: restore
 
 # The comparison with other limiters has dependencies of its own, so it is linted once it has changed.
 lint-peers: format
-	$(STAGE) sh -c 'git diff --quiet $(NEWEST_RELEASE) -- benches/peers ":!*.svg" || make lint-peers'
+	$(STAGE) sh -c 'git diff --quiet $(PREVIOUS_RELEASE) -- benches/peers ":!*.svg" || make lint-peers'
 
 generated: lint-rust
 	$(STAGE) make generated-check
@@ -49,7 +49,7 @@ build-tests: program
 	$(STAGE) nice -n 19 make one-build-check simulator-build
 
 build-release: build-tests
-	$(STAGE) nice -n 19 tests/compatibility/upgrade/release.sh program $(NEWEST_RELEASE)
+	$(STAGE) nice -n 19 tests/compatibility/upgrade/release.sh program $(PREVIOUS_RELEASE)
 
 # Before any test, whose nodes would wait for the disk.
 save: lint-rust tools

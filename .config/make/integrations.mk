@@ -98,19 +98,16 @@ test-packages-long: toolchain test-clients-binary clients/python/.venv/installed
 
 UPGRADE_TESTS = cd tests/compatibility/upgrade && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" $(PYTHON_TOOLS)/pytest -k "$(ONLY)"
 
+UPGRADE_TOOLS := toolchain clients/python/.venv/installed typescript-client tests/clients/frameworks/node_modules/installed $(TEMPORAL)
+
 .PHONY: test-upgrade
-test-upgrade: toolchain test-clients-binary clients/python/.venv/installed typescript-client ## Test with previous releases: their data, nodes, clients and names (ONLY=rolling)
+test-upgrade: test-clients-binary $(UPGRADE_TOOLS) ## Test the stored data of all releases, and the programs, clients and nodes of the previous one (ONLY=rolling)
 	$(UPGRADE_TESTS) -n 4
 
-# The tests of previous releases bound real time, so they run one after the other. The whole suite
-# of a client is one test here, so that test needs more than the usual time.
+# The verdict of a rolling upgrade compares the times of calls, so the tests run one after the other.
 .PHONY: test-upgrade-long
-test-upgrade-long: toolchain $(BINARY) clients/python/.venv/installed typescript-client $(TEMPORAL) ## Build every release, and run all tests that their clients had (ONLY=758cafa)
-	export TURNSTILE_TEST_LONG=1 && $(UPGRADE_TESTS) -m "timed or not timed" -o faulthandler_timeout=3600
-
-.PHONY: test-upgrade-timed
-test-upgrade-timed: test-clients-binary clients/python/.venv/installed ## Compare the JSON of the demo with that of previous releases, on an idle machine
-	$(UPGRADE_TESTS) -m timed
+test-upgrade-long: $(BINARY) $(UPGRADE_TOOLS) ## Also leave out each replica of the stored clusters, and kill each step of a migration (ONLY=758cafa)
+	export TURNSTILE_TEST_LONG=1 && $(UPGRADE_TESTS)
 
 DEPLOY_TESTS = cd tests/deployment/deploy && \
 	PATH="$(PYTHON_TOOLS):$(abspath $(PROMETHEUS))/usr/bin:$(abspath $(KUBERNETES_TOOLS))/bin:$$PATH" $(PYTEST)

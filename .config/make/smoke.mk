@@ -58,9 +58,8 @@ smoke-packages: $(SMOKE) typescript-client
 smoke-kubernetes: $(KUBERNETES_BINARY) clients/python/.venv/installed kubernetes-programs
 	$(KUBERNETES_TESTS) -n 4 test_days.py test_embedded.py test_peer_key.py test_stopping.py test_targets.py -k "not (force or replaced)"
 
-# All stored data and names, the previous Python clients with today's node, and a rolling upgrade from
-# the newest release, which is the only one that is compiled.
+# All stored data, the programs and clients of the previous release, and a rolling upgrade from it.
 .PHONY: smoke-upgrade
-smoke-upgrade: $(SMOKE) toolchain typescript-client
-	$(UPGRADE_TESTS) -n 3 --ignore test_client_suites.py -k "upgraded_one_by_one or \
-		not released_binary and not examples_run and (not test_client_programs.py or a_former_python_client)"
+smoke-upgrade: test-clients-binary $(UPGRADE_TOOLS)
+	$(UPGRADE_TESTS) -n 3 -k "not released_binary or upgraded_one_by_one or \
+		test_client_programs.py or test_stored_jobs.py"

@@ -29,7 +29,7 @@ def attempt(*command: str | Path, cwd: Path, **variables: str) -> subprocess.Com
     common = {
         "TURNSTILE_BIN": str(TODAY),
         "PATH": f"{_MODULES / '.bin'}{os.pathsep}{os.environ['PATH']}",
-        # The source trees of the releases are shared.
+        # The source tree of the release is shared.
         "PYTHONDONTWRITEBYTECODE": "1",
     }
     variables = environment() | common | variables
@@ -81,7 +81,7 @@ def typescript_package(release: Release | None = None) -> Path:
 
 
 def _build(package: Path) -> None:
-    # The release's types are recorded, so its files are only translated, each by itself.
+    # The release cannot change, so its files are only translated, each by itself.
     settings = json.loads((package / "tsconfig.build.json").read_text())
     settings["compilerOptions"] |= {"noCheck": True, "noResolve": True, "declaration": False}
     (package / "tsconfig.build.json").write_text(json.dumps(settings))
@@ -99,7 +99,7 @@ def typescript_project(package: Path, folder: Path) -> Path:
     return folder / "project"
 
 
-def compile_typescript(project: Path, *more: str) -> None:
+def compile_typescript(project: Path, *more: str | Path) -> None:
     """Checks the ``.mts`` files of a project with strict settings, and writes their ``.mjs``."""
     flags = "--strict --exactOptionalPropertyTypes --skipLibCheck --module nodenext --target es2022"
     run("tsc", *flags.split(), *more, *sorted(project.glob("*.mts")), cwd=project)

@@ -11,7 +11,7 @@ from nodes import Processes
 from releases import ATTEMPTS
 
 # The files with the longest tests. They start first, so that no worker ends long after the others.
-FIRST = ("test_rust.py", "test_client_suites.py", "test_rolling.py", "test_stored_data.py")
+FIRST = ("test_rust.py", "test_rolling.py", "test_stored_data.py")
 
 
 @pytest.fixture

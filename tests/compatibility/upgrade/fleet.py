@@ -35,11 +35,10 @@ def save_snapshots(node: Node, *directories: Path) -> None:
         return (directory / "snapshot").read_bytes() if (directory / "snapshot").exists() else None
 
     upstream: dict[str, Any] = {"url": "http://127.0.0.1:9/" + "long" * 400, "rateLimits": DAILY}
-    if node.cluster()["level"] > 1:
-        # Larger entries fill the log with fewer requests.
-        upstream["routes"] = [{"path": f"/{number}/{'long' * 120}"} for number in range(24)]
+    # Larger entries fill the log with fewer requests.
+    upstream["routes"] = [{"path": f"/{number}/{'long' * 120}"} for number in range(24)]
     before = {directory: content(directory) for directory in directories}
-    while any(content(directory) == former for directory, former in before.items()):
+    while any(content(directory) == old for directory, old in before.items()):
         assert node.request("PUT", "/v1/upstreams/long", upstream)[0] in {200, 201}
 
 

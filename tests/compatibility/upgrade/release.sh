@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Takes a former release out of git history, and prints the path of its source or of its program.
+# Takes a release out of git history, and prints the path of its source or of its program.
 # The source is kept in target/releases and the program in the cache, so only the first call takes time.
 #
-#   tests/compatibility/upgrade/release.sh source 758cafa
-#   tests/compatibility/upgrade/release.sh program 758cafa
+#   tests/compatibility/upgrade/release.sh source af25bc0
+#   tests/compatibility/upgrade/release.sh program af25bc0
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 export PATH="$HOME/.cargo/bin:$PATH"
@@ -46,8 +46,6 @@ if [ ! -x "$cached/turnstile" ]; then
     for crate in $(sed -n 's/^name = "\(turnstile.*\)"/\1/p' "$source/Cargo.lock"); do
         printf '[profile.dev.package.%s]\ndebug-assertions = false\n' "$crate" >>"$manifest"
     done
-    # A release of one crate would otherwise look for a workspace in the folders above it.
-    grep -qxF '[workspace]' "$manifest" || echo '[workspace]' >>"$manifest"
     # All suites share the cached program, and those with an API server need its client.
     features=$(make --no-print-directory cargo-flags WITH_KUBERNETES=1 | sed 's/.*--features //' |
         tr , '\n' | grep -xFf <(sed -n 's/ = \[.*//p' "$manifest") | paste -sd , -)

@@ -41,12 +41,6 @@ class Release:
         """The release's `turnstile` program, which is compiled on first use."""
         return self._take("program")
 
-    def listed(self, name: str) -> list[str]:
-        """The lines of one of the release's lists, without comments. A missing list is empty."""
-        file = self.stored / name
-        lines = file.read_text().splitlines() if file.exists() else []
-        return [line for line in lines if line and not line.startswith("#")]
-
     def _take(self, what: str) -> Path:
         known = ["git", "-C", str(ROOT), "cat-file", "-e", f"{self.commit}^{{commit}}"]
         if subprocess.run(known, check=False, capture_output=True).returncode:
@@ -56,34 +50,16 @@ class Release:
         return Path(subprocess.check_output(command, text=True).strip())
 
 
-# Oldest first. .ci/stages.mk reads the newest commit from this line.
-RELEASES = tuple(map(Release, ("ed96f4a", "758cafa", "1dad690", "6b3807a", "82377ef")))
+# The releases whose stored data must open, oldest first.
+RELEASES = tuple(map(Release, ("ed96f4a", "758cafa", "1dad690", "6b3807a", "82377ef", "af25bc0")))
 
-# The newest release. The short form compiles only its program.
-FORMER = RELEASES[-1]
+# The only release whose source and program the tests use. .ci/stages.mk reads this line.
+PREVIOUS = Release("af25bc0")
 
-# Its directories are migrated, and its nodes form no cluster with today's.
+# Its directories are migrated.
 FORMAT_3 = RELEASES[0]
 
-# It has no scopes, routes, holds or quotas, so a cluster with one of its nodes refuses them.
+# Its directories open without a migration, and have the lowest level.
 LEVEL_1 = RELEASES[1]
 
-# The last release whose limits cannot follow their platform.
-WITHOUT_BUDGETS = RELEASES[2]
-
-# The releases with holds, tickets and calendar quotas.
-WITH_HOLDS = RELEASES[2:]
-
-# The releases that save and restore checkpoints.
-WITH_CHECKPOINTS = RELEASES[3:]
-
-# The releases whose nodes form one cluster with today's.
-JOINING = RELEASES[1:]
-
 each_release = pytest.mark.parametrize("release", RELEASES, ids=str)
-
-
-def newest_or_long(releases: tuple[Release, ...] = RELEASES) -> pytest.MarkDecorator:
-    """Runs a test with the newest release, and in the long form with the others, too."""
-    cases = [pytest.param(it, marks=() if it == FORMER else pytest.mark.long) for it in releases]
-    return pytest.mark.parametrize("release", cases, ids=str)

@@ -37,30 +37,17 @@ def flags_of_tests() -> list[str]:
     return subprocess.check_output(command, cwd=ROOT, text=True).split()
 
 
-def name_of(line: str) -> str:
-    """The name that a line of `names.rs` uses."""
-    return line.partition(" // ")[2]
-
-
-# The libraries that programs of the releases use, or that appear in public types.
+# The libraries that the examples of the release and `programs/saved.rs` use.
 LIBRARIES = {
     "bincode",
-    "bytes",
     "ciborium",
-    "futures_util",
     "http",
-    "http_body",
-    "prost",
-    "prost_types",
     "reqwest",
     "reqwest_middleware",
     "serde",
     "serde_json",
     "tokio",
-    "tonic",
     "tower",
-    "tower_layer",
-    "tower_service",
     "tracing_subscriber",
     "turnstile",
 }
@@ -81,18 +68,14 @@ class Library:
         return Library._built("test", *flags_of_tests(), "--tests", "--no-run")
 
     @staticmethod
-    def checked(*flags: str, source: Path = ROOT) -> Library:
-        """The library with other features. Programs can be checked with it, but not linked."""
-        return Library._built("check", "--locked", "--package=turnstile", *flags, source=source)
+    def checked() -> Library:
+        """The library with the default features. It can check programs, but not link them."""
+        return Library._built("check", "--locked", "--package=turnstile")
 
     @staticmethod
-    def _built(*command: str, source: Path = ROOT) -> Library:
-        output = cargo(*command, "--message-format=json", cwd=source)
-        return Library.of_messages([json.loads(line) for line in output.splitlines()])
-
-    @staticmethod
-    def of_messages(messages: list[dict[str, Any]]) -> Library:
-        """The library among the artifacts that cargo has reported."""
+    def _built(*command: str) -> Library:
+        output = cargo(*command, "--message-format=json")
+        messages = [json.loads(line) for line in output.splitlines()]
         crates = {
             message["target"]["name"]: Path(file)
             for message in messages
@@ -120,24 +103,3 @@ class Library:
         errors = [message for message in messages if message["level"] == "error"]
         assert bool(errors) == bool(run.returncode), run.stderr
         return errors
-
-    def broken_names(self, lines: list[str], folder: Path) -> dict[str, str]:
-        """The names whose lines of `names.rs` do not compile, each with its error."""
-        broken: dict[str, str] = {}
-        source = folder / "names.rs"
-        # Some errors hide others, so this repeats until the rest compiles.
-        while True:
-            lines = [line for line in lines if name_of(line) not in broken]
-            source.write_text("\n".join(lines))
-            errors = self.compile(source, folder / "out", "--crate-type=lib", "--emit=metadata")
-            if not errors:
-                return broken
-            found = {
-                name_of(lines[span["line_start"] - 1]): error["message"]
-                for error in errors
-                for span in error["spans"]
-                if span["is_primary"] and span["file_name"] == str(source)
-            }
-            assert found, errors
-            assert "" not in found, errors
-            broken |= found

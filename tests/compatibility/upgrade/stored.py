@@ -48,23 +48,30 @@ class Stored:
         self.flags = list(expectations(release)["flags"])
         self.expected = expectations(release)["archives"][archive]
         self.directories = [home / name for name in self.expected["nodes"]]
+        self.peers = free_addresses(len(self.directories))
         with tarfile.open(release.stored / archive) as files:
             files.extractall(home, filter="data")
 
     def start(self, processes, program=TODAY, **options):
-        """Starts a node in each directory, without waiting for them."""
-        peers = free_addresses(len(self.directories))
-        nodes = []
-        for directory, peer in zip(self.directories, peers, strict=True):
-            cluster = ["--peer-listen", peer, "--peers", ",".join(peers)] if len(peers) > 1 else []
-            flags = ["--data", directory, *cluster, *self.flags]
-            nodes.append(processes.node(program, *flags, **options))
-        return nodes
+        """Starts a node in each directory, at new addresses, without waiting for them."""
+        self.peers = free_addresses(len(self.directories))
+        return [self.start_in(it, processes, program, **options) for it in self.directories]
 
-    def verify(self, nodes, part="checks"):
-        """Sends the requests of a part of `expected.json`, each to the next node in turn."""
+    def start_in(self, directory, processes, program=TODAY, **options):
+        """Starts the node of one directory, without waiting for it."""
+        flags = ["--data", directory, *self.flags]
+        if len(self.peers) > 1:
+            own = self.peers[self.directories.index(directory)]
+            flags += ["--peer-listen", own, "--peers", ",".join(self.peers)]
+        return processes.node(program, *flags, **options)
+
+    def verify(self, nodes, part="checks", directories=None):
+        """Sends the requests of a part of `expected.json`, each to the next node in turn.
+
+        The nodes run in these `directories`, by default in all.
+        """
         found = [node.ready().cluster()["node"] for node in nodes]
-        assert found == list(self.expected["nodes"].values())
+        assert found == [self.expected["nodes"][it.name] for it in directories or self.directories]
         for number, check in enumerate(self.expected[part]):
             verify(nodes[number % len(nodes)], check)
 
@@ -75,8 +82,11 @@ def verify(node, check):
     A stall can move a connection to another owner, which needs a moment before it shows all.
     """
 
+    # The recorded files are never rewritten, and give stored permits back by a route that is gone.
+    path = "/v1/give-back" if check["path"] == "/v1/release" else check["path"]
+
     def holds():
-        request = (check["method"], check["path"], check.get("send"), check.get("headers"))
+        request = (check["method"], path, check.get("send"), check.get("headers"))
         status, body = node.request(*request)
         if status == check["status"] and ("shows" not in check or shows(body, check["shows"])):
             return True

@@ -12,7 +12,7 @@ import pytest
 
 from fleet import DAILY
 from nodes import Node, Processes, newest_level, run, version_of
-from releases import FORMER, TODAY, WITH_CHECKPOINTS, Release, newest_or_long
+from releases import PREVIOUS, RELEASES, TODAY, Release
 from stored import as_if_saved_now, avoid_end_of_period, expectations, verify
 
 # A node refuses a try that it could not decide within a second.
@@ -20,7 +20,7 @@ pytestmark = pytest.mark.fixed_deadlines
 
 each_checkpoint = pytest.mark.parametrize(
     ("release", "name"),
-    [(it, name) for it in WITH_CHECKPOINTS for name in expectations(it)["checkpoints"]],
+    [(it, name) for it in RELEASES for name in expectations(it).get("checkpoints", {})],
     ids=str,
 )
 
@@ -30,7 +30,7 @@ REMOVALS = {"declared: a deleted limit stays deleted", "declared: a resumed paus
 
 def start(processes: Processes, program: Path, *flags: object) -> Node:
     """A new node. It has no cold-start wait, which would hide lost charges."""
-    common = ["--memory", "--cold-start-hold", "0s", *expectations(FORMER)["flags"]]
+    common = ["--memory", "--cold-start-hold", "0s", *expectations(PREVIOUS)["flags"]]
     return processes.node(program, *common, *flags).ready()
 
 
@@ -84,31 +84,30 @@ def test_an_old_checkpoint_keeps_what_operators_have_set(
         verify(node, check)
 
 
-@newest_or_long(WITH_CHECKPOINTS)
 @pytest.mark.parametrize("way", ["checkpoint", "export"])
 @pytest.mark.released_binary
 def test_a_rollback_keeps_everything_and_grants_no_quota_again(
-    release: Release, way: str, processes: Processes, tmp_path: Path
+    way: str, processes: Processes, tmp_path: Path
 ) -> None:
     avoid_end_of_period()
     # Today's node gets every kind of entry that the release knows, and writes each one anew.
     name = "cluster.checkpoint.gz"
-    checkpoint = as_if_saved_now(release.stored / name, tmp_path)
-    today = restore(processes, TODAY, release, checkpoint)
+    checkpoint = as_if_saved_now(PREVIOUS.stored / name, tmp_path)
+    today = restore(processes, TODAY, PREVIOUS, checkpoint)
     assert grants(today) == 2
     if way == "checkpoint":
         today.stop()
         written = gzip.decompress(checkpoint.read_bytes()).decode()
-        previous = restore(processes, release.program, release, checkpoint)
+        previous = restore(processes, PREVIOUS.program, PREVIOUS, checkpoint)
     else:
         written = run(TODAY, "export", "--with-secrets", "--node", today.address).stdout
         (tmp_path / "export.jsonl").write_text(written)
-        previous = start(processes, release.program)
-        import_into(previous, release.program, tmp_path / "export.jsonl")
+        previous = start(processes, PREVIOUS.program)
+        import_into(previous, PREVIOUS.program, tmp_path / "export.jsonl")
 
     assert grants(previous) == 0, previous.output
-    checks = expectations(release)["checkpoints"][name]
-    if way == "checkpoint" and newest_level(release.program) < newest_level(TODAY):
+    checks = expectations(PREVIOUS)["checkpoints"][name]
+    if way == "checkpoint" and newest_level(PREVIOUS.program) < newest_level(TODAY):
         # The release cannot read today's snapshot, and uses only the export.
         checks = [check for check in checks if check["what"] not in REMOVALS]
     for check in checks:

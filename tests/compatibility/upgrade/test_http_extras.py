@@ -1,4 +1,4 @@
-"""Release 0.2.0 ignored some parameters and bodies. Those that are harmless still work."""
+"""Harmless extra parameters and fields are ignored. One that would be misread is refused."""
 
 from __future__ import annotations
 

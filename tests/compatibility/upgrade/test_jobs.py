@@ -1,4 +1,4 @@
-"""The permits and tickets of a release work at every stage of a rolling upgrade."""
+"""The permits and tickets of the previous release work at every stage of a rolling upgrade."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ import pytest
 from harness import wait_until
 
 from fleet import Fleet, may_starve
-from releases import TODAY, WITH_HOLDS, newest_or_long
+from releases import PREVIOUS, TODAY
 
-pytestmark = [may_starve, newest_or_long(WITH_HOLDS), pytest.mark.released_binary]
+pytestmark = [may_starve, pytest.mark.released_binary]
 
 PLACE = {"maxConcurrent": 1, "leaseSeconds": 3600}
 
@@ -31,17 +31,15 @@ def come_back(node, number, ticket):
     return wait_until(lambda: ask(node, number, ticket=ticket).get("permit"), what="the job")
 
 
-def test_holds_are_renewed_and_ended_and_jobs_return_at_nodes_of_both_releases(
-    release, processes, tmp_path
-):
+def test_holds_are_renewed_and_ended_and_jobs_return_at_nodes_of_both_releases(processes, tmp_path):
     fleet = Fleet(processes, tmp_path, 3)
-    fleet.start(release.program, 0, 1, 2)
+    fleet.start(PREVIOUS.program, 0, 1, 2)
     fleet.await_newest_level()
     # A group for each stage, so that all permits and tickets are those of the release.
     groups = [range(it * CONNECTIONS, (it + 1) * CONNECTIONS) for it in range(3)]
-    former = fleet.any_node()
-    permits = {number: first_permit(former, number) for group in groups for number in group}
-    tickets = {number: ask(former, number)["ticket"] for number in permits}
+    previous = fleet.any_node()
+    permits = {number: first_permit(previous, number) for group in groups for number in group}
+    tickets = {number: ask(previous, number)["ticket"] for number in permits}
 
     for place, group in enumerate(groups):
         fleet.stop(place)
@@ -64,9 +62,9 @@ def test_holds_are_renewed_and_ended_and_jobs_return_at_nodes_of_both_releases(
             assert other.request("POST", "/v1/done", {"permit": permit})[0] == 204
 
 
-def test_a_quota_of_an_operator_grants_under_a_leader_of_the_release(release, processes, tmp_path):
+def test_a_quota_of_an_operator_grants_under_a_leader_of_the_release(processes, tmp_path):
     fleet = Fleet(processes, tmp_path, 3)
-    fleet.start(release.program, 0, 1)
+    fleet.start(PREVIOUS.program, 0, 1)
     fleet.await_newest_level()
     fleet.start(TODAY, 2)
     today = fleet.nodes[2]

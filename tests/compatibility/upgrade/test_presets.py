@@ -1,4 +1,4 @@
-"""A user's route keeps the limit of each endpoint that the preset `stripe` had in 0.2.0."""
+"""A user's route keeps the limit that the preset `stripe` has for each endpoint."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def test_a_stated_route_counts_for_its_endpoint(url: str, processes: Processes) 
         "/v1/charges/1": 4,
         # Stripe exempts meter events.
         "/v1/billing/meter_events": 5,
-        # This cost never fits into the scope, but 0.3.0 accepted the route.
+        # This cost never fits into the scope, but a stored upstream may have such a route.
         "/v1/topups": 5,
     }
     assert {path: passed(path) for path in expected} == expected

@@ -1,28 +1,24 @@
-"""The protobuf definitions break nothing of a release, by the rules of buf."""
+"""The protobuf definitions break nothing of the previous release, by the rules of buf."""
 
 from __future__ import annotations
 
 import json
+import shutil
 import subprocess
 
 import pytest
 from harness import ROOT
 
-from releases import RELEASES, each_release
+from releases import PREVIOUS
 
 # Several first runs of npx would install into one folder.
 pytestmark = pytest.mark.xdist_group("buf")
 
 BUF = ["npx", "--yes", "--package=@bufbuild/buf@1.76.0", "buf"]
 
-# A field has only one name, so that of the next release has won, and only the wire is compared.
-# These differences are known: request ids, whose 16 bytes a node still accepts; a renamed message;
-# and the messages between nodes, because those of this release join no cluster with today's.
-WIRE_ONLY = {"ed96f4a": ('name "request_id"', 'from "turnstile.v1.LimitRule"', "peer.proto: ")}
 
-
-def breaks(definitions, against, rules):
-    config = json.dumps({"version": "v2", "breaking": {"use": [rules]}})
+def breaks(definitions, against):
+    config = json.dumps({"version": "v2", "breaking": {"use": ["FILE"]}})
     command = [*BUF, "breaking", ".", "--against", against, "--error-format=json"]
     command += ["--config", config, "--against-config", config]
     result = subprocess.run(command, check=False, capture_output=True, text=True, cwd=definitions)
@@ -30,13 +26,13 @@ def breaks(definitions, against, rules):
     return ["{path}: {message}".format(**json.loads(line)) for line in result.stdout.splitlines()]
 
 
-@each_release
-def test_no_definition_of_a_release_is_broken(release):
-    known = WIRE_ONLY.get(release.commit, ())
-    found = breaks(ROOT / "proto", release.source / "proto", "WIRE" if known else "FILE")
-    assert [text for text in found if not any(part in text for part in known)] == []
+def test_no_definition_of_the_release_is_broken():
+    assert breaks(ROOT / "proto", PREVIOUS.source / "proto") == []
 
 
-def test_a_renamed_field_is_found():
-    found = breaks(RELEASES[1].source / "proto", RELEASES[0].source / "proto", "FILE")
-    assert any('from "tenure" to "owner_generation"' in text for text in found)
+def test_a_renamed_field_is_found(tmp_path):
+    copy = shutil.copytree(PREVIOUS.source / "proto", tmp_path / "proto")
+    file = copy / "turnstile/v1/throttle.proto"
+    file.write_text(file.read_text().replace(" owner_generation =", " renamed ="))
+    found = breaks(copy, PREVIOUS.source / "proto")
+    assert any('from "owner_generation" to "renamed"' in text for text in found)

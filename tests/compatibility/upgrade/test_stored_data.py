@@ -12,13 +12,15 @@ import zlib
 import pytest
 from harness import wait_until
 
-from fleet import may_starve, save_snapshots
+from fleet import DAILY, may_starve, save_snapshots
 from nodes import Processes, files_in, newest_level, run, version_of
-from releases import FORMAT_3, FORMER, LEVEL_1, RELEASES, TODAY, each_release
+from releases import FORMAT_3, LEVEL_1, PREVIOUS, RELEASES, TODAY, each_release
 from stored import Stored, avoid_end_of_period, expectations, verify
 
 ARCHIVES = [(release, name) for release in RELEASES for name in expectations(release)["archives"]]
 EXPORTS = [(it, name) for it in RELEASES for name in expectations(it).get("exports", {})]
+
+LOWEST_SERVING_LEVEL = 12
 
 MIGRATED = "migrated the data directory"
 
@@ -54,20 +56,59 @@ def test_a_stored_directory_shows_everything_also_after_a_second_start(release, 
 
 
 @pytest.mark.parametrize(
+    ("release", "missing"),
+    [
+        # The short test leaves out another replica for each release.
+        pytest.param(release, missing, marks=() if missing == number % 3 else pytest.mark.long)
+        for number, release in enumerate(RELEASES)
+        for missing in range(3)
+    ],
+    ids=str,
+)
+@may_starve
+def test_a_stored_cluster_serves_without_one_replica_which_joins_later(
+    release, missing, tmp_path, processes
+):
+    stored = Stored(release, "cluster.tar.gz", tmp_path)
+    late = stored.directories[missing]
+    present = [directory for directory in stored.directories if directory != late]
+    nodes = [stored.start_in(directory, processes) for directory in present]
+    stored.verify(nodes, directories=present)
+    request = {"platform": "upgraded", "connection": "daily", "rateLimits": DAILY}
+    for node in nodes:
+        assert node.request("POST", "/v1/try", request)[0] == 200
+        assert node.cluster()["level"] >= LOWEST_SERVING_LEVEL
+
+    joined = stored.start_in(late, processes).ready()
+    applied = nodes[0].cluster()["appliedIndex"]
+    wait_until(lambda: joined.cluster()["appliedIndex"] >= applied, what="the late replica's log")
+    assert joined.cluster()["level"] >= LOWEST_SERVING_LEVEL
+
+    # From here on, nothing is committed without the late replica.
+    nodes[0].kill()
+    nodes[0], present[0] = joined, late
+    stored.verify(nodes, directories=present)
+    stored.verify(nodes, "changes", present)
+    assert [node.request("POST", "/v1/try", request)[0] for node in nodes] == [429, 429]
+
+
+@pytest.mark.parametrize(
     ("release", "archive"),
     [
         # The nodes take up to 45 s to forget a declaration.
         pytest.param(
             release,
             name,
-            marks=() if (release, name) == (FORMER, "single-snapshot.tar.gz") else pytest.mark.long,
+            marks=()
+            if (release, name) == (PREVIOUS, "single-snapshot.tar.gz")
+            else pytest.mark.long,
         )
         for release, name in ARCHIVES
         if expectations(release)["archives"][name].get("undeclared")
     ],
     ids=str,
 )
-def test_what_a_former_settings_file_declared_ends_with_its_entry(
+def test_what_a_stored_settings_file_declared_ends_with_its_entry(
     release, archive, tmp_path, processes
 ):
     stored = Stored(release, archive, tmp_path)
@@ -92,20 +133,20 @@ def test_an_export_is_imported_whole(release, name, processes):
 @pytest.mark.parametrize(
     "rolls_back", [False, pytest.param(True, marks=pytest.mark.released_binary)]
 )
-def test_a_directory_of_the_newest_release_stays_whole_at_todays_level(
+def test_a_directory_of_the_previous_release_stays_whole_at_todays_level(
     rolls_back, archive, tmp_path
 ):
-    stored = Stored(FORMER, archive, tmp_path)
+    stored = Stored(PREVIOUS, archive, tmp_path)
     with Processes() as processes:
         [node] = stored.start(processes)
         save_snapshots(node.ready(), *stored.directories)
         assert node.request("DELETE", "/v1/upstreams/long")[0] in {200, 204}
         node.stop()
     with Processes() as processes:
-        if rolls_back and newest_level(FORMER.program) < newest_level(TODAY):
-            assert "start that release" in refusal(stored, processes, FORMER.program)
+        if rolls_back and newest_level(PREVIOUS.program) < newest_level(TODAY):
+            assert "start that release" in refusal(stored, processes, PREVIOUS.program)
         elif rolls_back:
-            [node] = stored.start(processes, FORMER.program)
+            [node] = stored.start(processes, PREVIOUS.program)
             stored.verify([node])
             node.stop()
         nodes = stored.start(processes)
@@ -146,7 +187,7 @@ def test_a_kill_at_any_step_of_a_migration_loses_nothing(call, tmp_path):
 
 
 @needs_strace
-def test_a_full_disk_leaves_the_directory_to_the_former_release(tmp_path, processes):
+def test_a_full_disk_leaves_the_directory_unchanged(tmp_path, processes):
     stored = Stored(FORMAT_3, "single-snapshot.tar.gz", tmp_path)
     before = files_in(tmp_path)
     [node] = stored.start(processes, prefix=strace("fdatasync", "error=ENOSPC"))
@@ -204,9 +245,9 @@ def test_a_directory_of_an_unknown_format_is_refused(version, remedy, tmp_path, 
 @pytest.mark.parametrize("name", ["identity", "vote", "purged", "snapshot", "log-*.wal"])
 @pytest.mark.parametrize("is_reversed", [False, True])
 def test_a_directory_with_files_of_two_formats_is_refused(name, is_reversed, tmp_path, processes):
-    former = Stored(FORMAT_3, "single-snapshot.tar.gz", tmp_path / "former")
+    old = Stored(FORMAT_3, "single-snapshot.tar.gz", tmp_path / "old")
     today = upgraded("single-snapshot.tar.gz", tmp_path / "today", FORMAT_3)
-    source, stored = (today, former) if is_reversed else (former, today)
+    source, stored = (today, old) if is_reversed else (old, today)
     for path in stored.directories[0].glob(name):
         path.unlink()
     for path in source.directories[0].glob(name):
@@ -249,18 +290,3 @@ def test_the_directory_of_another_node_is_not_migrated(tmp_path, processes):
     stored = Stored(FORMAT_3, "single-log.tar.gz", tmp_path)
     stored.flags += ["--expected-node", "0123456789abcdef"]
     assert "not to node 0123456789abcdef" in refusal(stored, processes)
-
-
-@pytest.mark.long
-@pytest.mark.parametrize(
-    ("release", "message"),
-    [(FORMAT_3, "this release reads version 3"), (LEVEL_1, "start a newer release")],
-    ids=str,
-)
-@pytest.mark.parametrize("written_by", [FORMAT_3, LEVEL_1], ids=str)
-def test_a_release_of_a_lower_level_refuses_an_upgraded_directory(
-    written_by, release, message, tmp_path, processes
-):
-    stored = upgraded("single-log.tar.gz", tmp_path, written_by)
-    stored.flags = list(expectations(release)["flags"])
-    assert message in refusal(stored, processes, release.program)

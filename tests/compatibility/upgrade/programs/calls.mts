@@ -1,4 +1,4 @@
-/** Makes each kind of call that the TypeScript client has in all releases, at `argv[2]`. */
+/** Makes the basic calls of the TypeScript client, at the node in `argv[2]`. */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 
@@ -36,7 +36,7 @@ async function theLimitHoldsAlthoughTriesFailOpen() {
 async function aReturnedSlotIsFreeAgain() {
   const once = connection(1);
   await (await turnstile.acquire(once, soon)).giveBack();
-  (await turnstile.acquire(once, soon)).release();
+  (await turnstile.acquire(once, soon)).done();
   assert.equal(await turnstile.tryAcquire(once), null);
 }
 
@@ -44,7 +44,7 @@ async function unusedTokensAreRefunded() {
   const model = connection(100, "tokens");
   const permit = await turnstile.acquire(model, { tokens: 100, ...soon });
   assert.equal((await permit.reconcile({ tokens: 40 })).refunded.tokens, 60);
-  (await turnstile.acquire(model, { tokens: 60, ...soon })).release();
+  (await turnstile.acquire(model, { tokens: 60, ...soon })).done();
   assert.equal(await turnstile.tryAcquire(model, { tokens: 1 }), null);
 }
 
@@ -78,7 +78,7 @@ async function aRequestIsExplainedUntilItIsCancelled() {
   await cancelled;
   await reaches(undefined);
   await held.giveBack();
-  (await turnstile.acquire(once, soon)).release();
+  (await turnstile.acquire(once, soon)).done();
 }
 
 await callsWaitForTheWindow();

@@ -1,4 +1,4 @@
-"""Makes each kind of call that the Python client has in all releases.
+"""Makes the basic calls of the Python client.
 
 python calls.py HOST:PORT
 """

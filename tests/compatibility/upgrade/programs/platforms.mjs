@@ -1,2 +1,0 @@
-/** Answers each `fetch` in place of the platforms. Load it with `node --import`. */
-globalThis.fetch = async () => Response.json({});
