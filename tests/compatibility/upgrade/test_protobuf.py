@@ -17,8 +17,8 @@ pytestmark = pytest.mark.xdist_group("buf")
 BUF = ["npx", "--yes", "--package=@bufbuild/buf@1.76.0", "buf"]
 
 
-def breaks(definitions, against):
-    config = json.dumps({"version": "v2", "breaking": {"use": ["FILE"]}})
+def breaks(definitions, against, rules="FILE"):
+    config = json.dumps({"version": "v2", "breaking": {"use": [rules]}})
     command = [*BUF, "breaking", ".", "--against", against, "--error-format=json"]
     command += ["--config", config, "--against-config", config]
     result = subprocess.run(command, check=False, capture_output=True, text=True, cwd=definitions)
@@ -26,8 +26,14 @@ def breaks(definitions, against):
     return ["{path}: {message}".format(**json.loads(line)) for line in result.stdout.splitlines()]
 
 
-def test_no_definition_of_the_release_is_broken():
-    assert breaks(ROOT / "proto", PREVIOUS.source / "proto") == []
+def test_no_definition_for_clients_is_broken():
+    found = breaks(ROOT / "proto", PREVIOUS.source / "proto")
+    # Only nodes use this file, so its names may change, and its fields may become reserved.
+    assert [text for text in found if not text.startswith("turnstile/v1/peer.proto: ")] == []
+
+
+def test_no_encoding_is_broken():
+    assert breaks(ROOT / "proto", PREVIOUS.source / "proto", "WIRE") == []
 
 
 def test_a_renamed_field_is_found(tmp_path):
