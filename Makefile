@@ -84,7 +84,7 @@ demo: toolchain ## Run the demo against a platform that counts (DEMO_FLAGS="--se
 
 .PHONY: picture
 picture: toolchain ## Run the demo and draw its result for the README (TURNSTILE_BIN=target/dist/turnstile)
-	@[ -x target/picture/bin/python ] || { python3 -m venv target/picture && target/picture/bin/pip install -q --disable-pip-version-check rich==14.1.0; }
+	@[ -x target/picture/bin/python ] || { python3 -m venv target/picture && target/picture/bin/pip install -q --disable-pip-version-check rich==15.0.0; }
 	@program="$(or $(TURNSTILE_BIN),$$(deploy/program.sh $(BUILD_BINARY)))" && CLICOLOR_FORCE=1 "$$program" demo $(DEMO_FLAGS) > target/demo.txt
 	@target/picture/bin/python deploy/picture.py < target/demo.txt > deploy/demo.svg
 

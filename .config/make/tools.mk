@@ -62,7 +62,7 @@ PYTHON_TOOLS := $(abspath clients/python/.venv/bin)
 # The environment of all tests and lints in Python, except for schemathesis and the minimal client.
 # Most of its modules are never imported, so pip does not compile them.
 clients/python/.venv/installed: clients/python/pyproject.toml tests/support/python/requirements.txt
-	@$(HAS_VENV) || { echo "make: Python 3.10 or later is needed, with venv" >&2; exit 1; }
+	@$(HAS_VENV) || { echo "make: Python 3.11 or later is needed, with venv" >&2; exit 1; }
 	@python3 -m venv clients/python/.venv
 	@clients/python/.venv/bin/python -m pip install -q --disable-pip-version-check --upgrade 'pip>=25.1'
 	@cd clients/python && .venv/bin/pip install -q --disable-pip-version-check --no-compile --editable . --group dev -r ../../tests/support/python/requirements.txt
