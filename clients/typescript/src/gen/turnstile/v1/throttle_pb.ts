@@ -93,8 +93,8 @@ export const ScopeSchema: GenMessage<Scope> = /*@__PURE__*/
  * One limit of a connection, of one of three kinds: `request_count` per `window`, `request_count`
  * per calendar period `per`, or `max_concurrent` calls at once.
  *
- * A request leaves the fields of the other kinds unset, so that a former release refuses a kind
- * that it does not know. A response fills in `request_count` and `window` for former clients.
+ * A request leaves the fields of the other kinds unset. A response fills in `request_count` and
+ * `window` for every kind.
  *
  * @generated from message turnstile.v1.RateLimit
  */
@@ -288,8 +288,6 @@ export type Acquire = Message<"turnstile.v1.Acquire"> & {
    * Every response repeats the id exactly as it was sent. A UUID is the same id with and without
    * hyphens, in upper and lower case. Any other text must be repeated exactly.
    *
-   * Deprecated: 16 bytes that are not UTF-8 are the bits of a UUID, and are repeated as bytes.
-   *
    * @generated from field: string request_id = 1;
    */
   requestId: string;
@@ -431,8 +429,7 @@ export type Acquire = Message<"turnstile.v1.Acquire"> & {
   label: string;
 
   /**
-   * What the request is to the job that makes it. For sessions; not allowed for a try. Former
-   * releases ignore it.
+   * What the request is to the job that makes it. For sessions; not allowed for a try.
    *
    * @generated from field: turnstile.v1.JobCall job_call = 19;
    */
@@ -441,7 +438,7 @@ export type Acquire = Message<"turnstile.v1.Acquire"> & {
   /**
    * How long the caller takes to look at a grant, if that has made the client give back two of its
    * grants in a row. The request then gets a delivery bound that allows for this time. For
-   * sessions; former releases ignore it.
+   * sessions.
    *
    * @generated from field: google.protobuf.Duration lateness = 20;
    */
@@ -450,7 +447,7 @@ export type Acquire = Message<"turnstile.v1.Acquire"> & {
   /**
    * Time at which the program made the call, by the clock of `SessionRequest.stamp_nanos`. The
    * request ranks by this time if it reaches its owner more than 20 ms later, or has `waited`. For
-   * sessions; former releases ignore it.
+   * sessions.
    *
    * @generated from field: optional fixed64 made_at_nanos = 21;
    */
@@ -567,8 +564,7 @@ export type Grant = Message<"turnstile.v1.Grant"> & {
   permit: Uint8Array;
 
   /**
-   * True if the acquire had `scopes` or a `fairness_key`. Former releases ignore both, so a caller
-   * that has sent one must give back a grant without this mark.
+   * True if the acquire had `scopes` or a `fairness_key`.
    *
    * @generated from field: bool is_scoped = 10;
    */
@@ -1317,14 +1313,14 @@ export type ExplainResponse = Message<"turnstile.v1.ExplainResponse"> & {
 
   /**
    * What blocks the request. If it names a scope, `position` and `ahead` are those within that
-   * scope. With fair turns they are estimates. Former releases do not set it.
+   * scope. With fair turns they are estimates.
    *
    * @generated from field: turnstile.v1.Blocker blocked_by = 6;
    */
   blockedBy?: Blocker | undefined;
 
   /**
-   * Why the request waits, in more detail. Former releases do not set it.
+   * Why the request waits, in more detail.
    *
    * @generated from field: turnstile.v1.Cause cause = 7;
    */
@@ -1951,7 +1947,7 @@ export type Throttled = Message<"turnstile.v1.Throttled"> & {
 
   /**
    * Set with `ticket`: time after which the estimate is too old to sleep on. If that is earlier than
-   * `retry_after`, send the ticket with JOB_CALL_LOOK then. Former releases do not set it.
+   * `retry_after`, send the ticket with JOB_CALL_LOOK then.
    *
    * @generated from field: google.protobuf.Duration look_after = 4;
    */
@@ -2190,8 +2186,7 @@ export enum JobCall {
 
   /**
    * No call: the job asks when its turn is. The request is deferred immediately and takes no slot.
-   * Its `retry_after` is 0 s if there is room now. Set `defer_after` to 0 s for former releases, and
-   * give their grant back.
+   * Its `retry_after` is 0 s if there is room now.
    *
    * @generated from enum value: JOB_CALL_LOOK = 3;
    */
@@ -2456,8 +2451,7 @@ export const ThrottleService: GenService<{
     output: typeof GiveBackResponseSchema;
   },
   /**
-   * Deprecated: use GiveBack, which does the same. Nodes that answer GiveBack with UNIMPLEMENTED
-   * know only this name.
+   * Deprecated: use GiveBack, which does the same. The clients of release 0.5.0 call this.
    *
    * @generated from rpc turnstile.v1.ThrottleService.Release
    * @deprecated
