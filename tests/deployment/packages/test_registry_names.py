@@ -31,7 +31,7 @@ FROM_REGISTRY = re.compile(
 
 
 def test_no_file_suggests_an_install_from_a_registry() -> None:
-    # Tests may quote the messages of previous releases.
+    # Tests have such commands as examples.
     paths = [":!tests", ":!clients/python/tests", ":!clients/typescript/test"]
     names = run(["git", "grep", "-Il", "turnstile", "--", *paths], ROOT).splitlines()
     assert "README.md" in names
@@ -52,7 +52,7 @@ def test_no_file_suggests_an_install_from_a_registry() -> None:
         "https://docs.rs/turnstile/latest",
         'turnstile = "0.4"',
         '//! turnstile = { version = "0.4" }',
-        '"@turnstile/client": "^0.4.0"',
+        '"@turnstile/client": "^0.6.0"',
         "turnstile-client>=0.4",
     ],
 )
