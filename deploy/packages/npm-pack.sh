@@ -31,6 +31,7 @@ if [ -n "$binary" ]; then
   "version": "$version",
   "description": "The turnstile program for $platform",
   "license": "MIT OR Apache-2.0",
+  "engines": { "node": ">=26" },
   "bin": { "turnstile": "launcher.sh" }
 }
 EOF
