@@ -1,5 +1,4 @@
-# helm install workers deploy/helm/connectors-worker --dependency-update \
-#     --set turnstile.profile=standard
+# helm install workers deploy/helm/connectors-worker --dependency-update
 apiVersion: v2
 name: connectors-worker
 description: An example of workers with a Turnstile node in each pod

@@ -17,7 +17,6 @@ from programs import run
 Resource = dict[str, Any]
 
 KUBERNETES = ROOT / "deploy/kubernetes"
-OVERLAYS = sorted(path.name for path in (KUBERNETES / "overlays").iterdir())
 CHART = ROOT / "deploy/helm/turnstile"
 OWN_DEPLOYMENT = Path(__file__).with_name("own_deployment.yaml")
 LABEL = "turnstile.dev/node"
@@ -37,6 +36,13 @@ def own_deployment(name: str = "own", label: str | None = None) -> Resource:
     deployment: Resource = yaml.safe_load(OWN_DEPLOYMENT.read_text().replace("NAME", name))
     if label is not None:
         deployment["metadata"]["labels"] = {LABEL: label}
+    return deployment
+
+
+def labelled_deployment() -> Resource:
+    """One that `node_environment` can read, because it refers to no other resource."""
+    deployment = own_deployment(label="true")
+    del pod(deployment)["containers"][0]["envFrom"]
     return deployment
 
 
@@ -65,9 +71,9 @@ def helm(chart: Path, release: str = "test", **values: object) -> list[Resource]
     return parse(run("helm", "template", release, chart, "--values=-", text=text))
 
 
-def build_example_chart(folder: Path) -> Path:
+def build_example_chart(folder: Path, checkout: Path = ROOT) -> Path:
     """Copies the charts, because Helm writes the example's dependency into its folder."""
-    shutil.copytree(CHART.parent, folder / "helm")
+    shutil.copytree(checkout / "deploy/helm", folder / "helm")
     chart = folder / "helm/connectors-worker"
     run("helm", "dependency", "update", "--skip-refresh", chart, variables={"HOME": str(folder)})
     return chart
@@ -131,12 +137,6 @@ def node_environment(resources: list[Resource]) -> dict[str, str]:
             # A variable can refer only to those before it.
             given[each["name"]] = re.sub(r"\$\((\w+)\)", lambda m: given[m[1]], each["value"])
     return given
-
-
-def bound_accounts(resources: list[Resource]) -> list[str]:
-    """The service accounts that get the nodes' rights."""
-    (binding,) = of_kind(resources, "RoleBinding")
-    return [subject["name"] for subject in binding["subjects"]]
 
 
 def contains(whole: object, part: object) -> bool:

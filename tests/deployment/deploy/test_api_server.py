@@ -1,4 +1,4 @@
-"""A real control plane accepts all overlays and charts, and puts their pods on all machines.
+"""A real control plane accepts all manifests and charts, and spreads the nodes' own pods.
 
 It also gives nodes their rights and no others, and keeps their checkpoint through an upgrade.
 """
@@ -17,10 +17,11 @@ from harness import wait_until
 from control_plane import ControlPlane
 from manifests import (
     CHART,
-    OVERLAYS,
     Resource,
     helm,
     kustomize,
+    labelled_deployment,
+    named,
     node,
     node_environment,
     of_kind,
@@ -37,22 +38,15 @@ CHECKPOINT = {"checkpoint.jsonl.gz": "c2F2ZWQ="}
 LONGEST_RELEASE = "r" * 53
 
 
-@pytest.fixture(scope="module")
-def kubernetes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ControlPlane]:
-    plane = ControlPlane(tmp_path_factory.mktemp("kubernetes"))
-    try:
-        plane.start()
-        plane.apply([each for name in MACHINES for each in machine(name)], "machines")
-        plane.start_controllers()
-        yield plane
-    finally:
-        plane.stop()
+@pytest.fixture(scope="module", autouse=True)
+def machines(kubernetes: ControlPlane) -> None:
+    kubernetes.apply([each for name in MACHINES for each in machine(name)], "machines")
 
 
 def machine(name: str) -> Iterator[Resource]:
     """A Node, and a pod that takes most of a small one."""
     cpu, memory = MACHINES[name]
-    names = ["connectors-worker:latest", f"turnstile:{VERSION}"] if name == "large" else []
+    names = [f"turnstile:{VERSION}"] if name == "large" else []
     images = [{"names": [image], "sizeBytes": 10 << 30} for image in names]
     yield {
         "apiVersion": "v1",
@@ -86,39 +80,33 @@ def check_pods(kubernetes: ControlPlane, namespace: str, count: int) -> None:
     assert all(peers["selector"].items() <= pod["metadata"]["labels"].items() for pod in pods)
 
 
-@pytest.mark.parametrize("name", OVERLAYS)
-def test_an_overlay_spreads_its_pods_over_machines(kubernetes: ControlPlane, name: str) -> None:
-    kubernetes.apply(overlay(name), name)
-    resources = copy.deepcopy(overlay(name))
+def test_the_overlay_spreads_its_pods_over_machines(kubernetes: ControlPlane) -> None:
+    kubernetes.apply(overlay("standalone"), "standalone")
+    resources = copy.deepcopy(overlay("standalone"))
     spec = workload(resources)["spec"]
     # No storage driver runs here, and a pod is not scheduled without its volume.
-    if claims := spec.pop("volumeClaimTemplates", None):
-        volumes = spec["template"]["spec"]["volumes"]
-        volumes += [{"name": claim["metadata"]["name"], "emptyDir": {}} for claim in claims]
-        name += "-without-volumes"
-        kubernetes.apply(resources, name)
-    check_pods(kubernetes, name, spec["replicas"])
-
-
-@pytest.mark.parametrize("components", [("sidecar", "secure", "settings"), ("in-process",)])
-def test_an_own_deployment_with_components_is_valid(
-    kubernetes: ControlPlane, tmp_path: Path, components: tuple[str, ...]
-) -> None:
-    own = [own_deployment(label="true"), own_deployment("other")]
-    kubernetes.apply(kustomize(tmp_path, ["base", *own], *components), components[0])
+    for claim in spec.pop("volumeClaimTemplates"):
+        volume = {"name": claim["metadata"]["name"], "emptyDir": {}}
+        spec["template"]["spec"]["volumes"].append(volume)
+    kubernetes.apply(resources, "without-volumes")
+    check_pods(kubernetes, "without-volumes", spec["replicas"])
 
 
 def test_an_own_deployment_with_the_standard_set_up_is_valid(kubernetes, tmp_path, example_chart):
     own = own_deployment(label="true")
     for name in ("turnstile", "turnstile-in-process"):
         kubernetes.apply(kustomize(tmp_path, [own], name, "allow-peers"), name)
+    kubernetes.apply(kustomize(tmp_path, [own], "turnstile", "settings"), "settings")
     values = {"profile": "standard", "networkPolicy": {"defaultDeny": True}}
     kubernetes.apply(helm(own_chart(example_chart, tmp_path, own), turnstile=values), "standard")
 
 
 def test_helm_installs_the_example(kubernetes: ControlPlane, example_chart: Path) -> None:
     kubernetes.helm("install", "workers", example_chart, "-n", "example", "--create-namespace")
-    check_pods(kubernetes, "example", 4)
+    wait_until(lambda: len(kubernetes.get("pods", "example")) == 4, PATIENCE_SECONDS, "4 pods")
+    (peers,) = kubernetes.get("services", "example")
+    for pod in kubernetes.get("pods", "example"):
+        assert peers["spec"]["selector"].items() <= pod["metadata"]["labels"].items()
 
 
 def test_helm_changes_the_settings_of_a_cluster_without_replacing_pods(
@@ -140,19 +128,21 @@ def test_helm_changes_the_settings_of_a_cluster_without_replacing_pods(
 def test_the_charts_are_valid_with_all_options(
     kubernetes: ControlPlane, example_chart: Path, tmp_path: Path
 ) -> None:
+    clients = {"clients": [{"podSelector": {"matchLabels": {"app": "prometheus"}}}]}
     values = {
-        "tlsSecret": "tls",
-        "accessSecret": "access",
         "settings": "",
         "settingsConfigMap": "own",
         "env": [{"name": "TURNSTILE_LOG", "value": "debug"}],
-        "networkPolicy": {"clients": [{"podSelector": {"matchLabels": {"app": "prometheus"}}}]},
+        "networkPolicy": clients,
     }
     chart = own_chart(example_chart, tmp_path, own_deployment())
-    kubernetes.apply(helm(chart, turnstile=values), "own-chart")
+    of_sidecar = {"disruptionBudget": True, "networkPolicy": clients | {"defaultDeny": True}}
+    kubernetes.apply(helm(chart, turnstile=values | of_sidecar), "own-chart")
     pod = own_deployment()["spec"]["template"]["spec"]
     options = {key: pod[key] for key in ("affinity", "tolerations", "topologySpreadConstraints")}
     options |= {
+        "tlsSecret": "tls",
+        "accessSecret": "access",
         "imagePullSecrets": [{"name": "registry"}],
         "nodeSelector": {"disk": "ssd"},
         "podAnnotations": {"prometheus.io/scrape": "true"},
@@ -162,7 +152,7 @@ def test_the_charts_are_valid_with_all_options(
     kubernetes.apply(helm(CHART, LONGEST_RELEASE, **values, **options), "all-options")
 
 
-@pytest.fixture(params=["chart", "library", "sidecar", "in-process", "standalone"])
+@pytest.fixture(params=["chart", "library", "turnstile", "turnstile-in-process", "standalone"])
 def with_kubernetes(
     request: pytest.FixtureRequest, tmp_path: Path, example_chart: Path
 ) -> tuple[str, list[Resource]]:
@@ -173,14 +163,11 @@ def with_kubernetes(
         case "chart":
             rendered = helm(CHART, LONGEST_RELEASE, insecure=True, discovery="kubernetes")
         case "library":
-            rendered = helm(example_chart, turnstile={"discovery": "kubernetes"})
-        case "sidecar":
-            rendered = kustomize(tmp_path, ["overlays/connectors-worker-kubernetes"], **renamed)
-        case "in-process":
-            components = ("in-process", "kubernetes-in-process")
-            rendered = kustomize(tmp_path, ["base", "workers"], *components, **renamed)
-        case _:
+            rendered = helm(example_chart)
+        case "standalone":
             rendered = kustomize(tmp_path, ["overlays/standalone"], "kubernetes", **renamed)
+        case component:
+            rendered = kustomize(tmp_path, [labelled_deployment()], component, **renamed)
     workload(rendered)["spec"]["replicas"] = 1
     return namespace, rendered
 
@@ -190,11 +177,10 @@ def test_only_the_node_has_a_token_and_it_has_only_the_rights_that_it_needs(
 ) -> None:
     namespace, rendered = with_kubernetes
     kubernetes.apply(rendered, namespace)
-    # The API server has added its own token to a pod, unless the manifests prevent that.
     (created,) = wait_until(lambda: kubernetes.get("pods", namespace), PATIENCE_SECONDS, "a pod")
     spec = created["spec"]
     given = node_environment(rendered)
-    (volume,) = (each for each in spec["volumes"] if "projected" in each)
+    (volume,) = (each for each in spec["volumes"] if each["name"] == "turnstile-account")
     mounts = [
         (container["name"], mount["mountPath"])
         for container in (*spec["containers"], *spec.get("initContainers", []))
@@ -202,17 +188,29 @@ def test_only_the_node_has_a_token_and_it_has_only_the_rights_that_it_needs(
         if mount["name"] == volume["name"]
     ]
     assert mounts == [(node(workload(rendered))["name"], given["TURNSTILE_KUBERNETES_ACCOUNT"])]
-    sources = [source for each in volume["projected"]["sources"] for source in each.values()]
+
+    service = given["TURNSTILE_PEERS"].removeprefix("kubernetes:")
+    secrets = [f"{service}-checkpoint"]
+    assert given.get("TURNSTILE_CHECKPOINT") in (None, f"secret:{secrets[0]}")
+    if workload(rendered)["kind"] == "StatefulSet":
+        # The API server has added its own token to a pod, unless the manifests prevent that.
+        assert [each for each in spec["volumes"] if "projected" in each] == [volume]
+        account = spec["serviceAccountName"]
+        sources = [source for each in volume["projected"]["sources"] for source in each.values()]
+    else:
+        assert rights(kubernetes, namespace, spec["serviceAccountName"]) == set()
+        token = named(rendered, volume["secret"]["secretName"])
+        account = token["metadata"]["annotations"]["kubernetes.io/service-account.name"]
+        sources = [volume["secret"]]
+        secrets.append(f"{service}-key")
     files = [item["path"] for source in sources for item in source.get("items", [source])]
     assert files == ["token", "ca.crt", "namespace"]
 
-    service = given["TURNSTILE_PEERS"].removeprefix("kubernetes:")
-    secret = f"{service}-checkpoint"
-    assert given.get("TURNSTILE_CHECKPOINT") in (None, f"secret:{secret}")
     assert service in [each["metadata"]["name"] for each in of_kind(rendered, "Service")]
-    assert [each["metadata"]["name"] for each in of_kind(rendered, "Secret")] == [secret]
+    opaque = [each for each in of_kind(rendered, "Secret") if each["type"] == "Opaque"]
+    assert sorted(each["metadata"]["name"] for each in opaque) == secrets
     assert of_kind(rendered, "Lease") == []
-    assert rights(kubernetes, namespace, spec["serviceAccountName"]) == {
+    assert rights(kubernetes, namespace, account) == {
         f"get services {service}",
         "list pods",
         "watch pods",
@@ -220,8 +218,7 @@ def test_only_the_node_has_a_token_and_it_has_only_the_rights_that_it_needs(
         f"get leases.coordination.k8s.io {service}-cluster",
         f"create leases.coordination.k8s.io {service}-cluster",
         f"update leases.coordination.k8s.io {service}-cluster",
-        f"get secrets {secret}",
-        f"update secrets {secret}",
+        *(f"{verb} secrets {secret}" for verb in ("get", "update") for secret in secrets),
     }
 
 
@@ -270,11 +267,30 @@ def test_helm_upgrade_keeps_the_checkpoint(kubernetes: ControlPlane, server_side
     assert checkpoint(kubernetes, namespace)["data"] == CHECKPOINT
 
 
+def test_a_checkpoint_that_the_release_has_disowned_survives_force_replace(
+    kubernetes: ControlPlane,
+) -> None:
+    release = ("turnstile", CHART, "--namespace=disowned", "--server-side=false")
+    release += ("--set=insecure=true,discovery=kubernetes,replicas=1",)
+    name = "turnstile-peers-checkpoint"
+    owner = {"meta.helm.sh/release-name": "turnstile", "meta.helm.sh/release-namespace": "disowned"}
+    labels = {"app.kubernetes.io/managed-by": "Helm"}
+    metadata = {"name": name, "labels": labels, "annotations": owner}
+    kubernetes.apply([{"apiVersion": "v1", "kind": "Secret", "metadata": metadata}], "disowned")
+    kubernetes.helm("install", *release)
+    save_checkpoint(kubernetes, "disowned")
+    kubernetes.kubectl("annotate", "-n", "disowned", "secret", name, "meta.helm.sh/release-name-")
+    kubernetes.helm("upgrade", *release, "--force-replace")
+    assert checkpoint(kubernetes, "disowned")["data"] == CHECKPOINT
+
+
 @pytest.mark.parametrize("server_side", ["true", "false"])
-def test_kubectl_apply_keeps_the_checkpoint(kubernetes: ControlPlane, server_side: str) -> None:
+def test_kubectl_apply_keeps_the_checkpoint(
+    kubernetes: ControlPlane, tmp_path: Path, server_side: str
+) -> None:
     namespace = f"apply-{server_side}"
     kubernetes.apply([], namespace)
-    (secret,) = copy.deepcopy(of_kind(overlay("connectors-worker-kubernetes"), "Secret"))
+    secret = named(kustomize(tmp_path, [], "turnstile"), "turnstile-peers-checkpoint")
     apply = ("apply", f"--namespace={namespace}", f"--server-side={server_side}", "-f-")
     kubernetes.kubectl(*apply, text=yaml.safe_dump(secret))
     save_checkpoint(kubernetes, namespace)

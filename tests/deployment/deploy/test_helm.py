@@ -8,7 +8,6 @@ import pytest
 
 from manifests import (
     CHART,
-    bound_accounts,
     contains,
     helm,
     named,
@@ -23,56 +22,47 @@ from manifests import (
 from programs import ProgramError
 
 
-@pytest.mark.parametrize("discovery", ["dns", "kubernetes"])
-def test_a_deployment_keeps_what_it_has(
-    example_chart: Path, tmp_path: Path, discovery: str
-) -> None:
+def test_a_deployment_keeps_what_it_has(example_chart: Path, tmp_path: Path) -> None:
     own = own_deployment()
-    chart = own_chart(example_chart, tmp_path, own)
-    patched = workload(helm(chart, turnstile={"discovery": discovery}))
+    patched = workload(helm(own_chart(example_chart, tmp_path, own)))
     assert contains(patched, own)
     assert patched["spec"]["strategy"] == own["spec"]["strategy"]
-    assert [each["tolerationSeconds"] for each in pod(patched)["tolerations"]] == [900, 30]
+    assert pod(patched)["tolerations"] == pod(own)["tolerations"]
     assert node(patched)["restartPolicy"] == "Always"
+
+
+def test_by_default_a_sidecar_is_closed_and_keeps_quotas(example_chart: Path) -> None:
+    rendered = helm(example_chart, turnstile={"image": {"repository": "own"}, "settings": ""})
+    given = variables(node(workload(rendered)))
+    assert given["TURNSTILE_LISTEN"] == "127.0.0.1:7878"
+    assert "TURNSTILE_PEER_KEY_DIR" in given
+    assert "TURNSTILE_INSECURE" not in given
+    assert given["TURNSTILE_CHECKPOINT"] == "secret:test-turnstile-peers-checkpoint"
+    # A policy could open the workers' ports, and a second budget would block their eviction.
+    assert of_kind(rendered, "NetworkPolicy") == of_kind(rendered, "PodDisruptionBudget") == []
+
+
+def test_the_stated_profile_is_the_default_and_ignores_unused_values(example_chart: Path) -> None:
+    unused = {"discovery": "dns", "expect": 9, "insecure": True, "tolerationSeconds": 30}
+    unused |= {"clusterDomain": "own", "tlsPeerName": "own", "tlsSecret": "", "accessSecret": ""}
+    assert helm(example_chart, turnstile={"profile": "standard", **unused}) == helm(example_chart)
 
 
 def test_deployments_of_one_release_found_one_cluster(example_chart: Path, tmp_path: Path) -> None:
     chart = own_chart(example_chart, tmp_path, own_deployment("first"), own_deployment("second"))
     rendered = helm(chart)
-    first, second = (variables(node(named(rendered, name))) for name in ("first", "second"))
-    assert first == second
-    assert first["TURNSTILE_EXPECT"] == "5"
+    first, second = of_kind(rendered, "Deployment")
+    assert variables(node(first)) == variables(node(second))
+    selector = named(rendered, "test-turnstile-peers")["spec"]["selector"]
+    for deployment in (first, second):
+        assert contains(deployment["spec"]["template"]["metadata"]["labels"], selector)
 
 
-def test_by_default_nodes_use_dns_and_get_no_rights(example_chart: Path) -> None:
-    for rendered in (helm(CHART, insecure=True), helm(example_chart)):
-        assert variables(node(workload(rendered)))["TURNSTILE_PEERS"].startswith("dns:")
-        assert "serviceAccountName" not in pod(workload(rendered))
-        assert not {each["kind"] for each in rendered} & {"Role", "Secret", "ServiceAccount"}
-
-
-@pytest.mark.parametrize(
-    ("accounts", "bound", "created"),
-    [
-        ([{}, {"serviceAccountName": "a"}], ["test-turnstile-nodes", "a"], 1),
-        ([{"serviceAccountName": "a"}, {"serviceAccount": "a"}], ["a", "a"], 0),
-    ],
-)
-def test_only_deployments_without_a_service_account_get_a_new_one(
-    example_chart: Path,
-    tmp_path: Path,
-    accounts: list[dict[str, str]],
-    bound: list[str],
-    created: int,
-) -> None:
-    deployments = [own_deployment("first"), own_deployment("second")]
-    for deployment, account in zip(deployments, accounts, strict=True):
-        pod(deployment).update(account)
-    chart = own_chart(example_chart, tmp_path, *deployments)
-    rendered = helm(chart, turnstile={"discovery": "kubernetes"})
-    assert [pod(each)["serviceAccountName"] for each in of_kind(rendered, "Deployment")] == bound
-    assert sorted(bound_accounts(rendered)) == sorted(set(bound))
-    assert len(of_kind(rendered, "ServiceAccount")) == created
+def test_by_default_nodes_in_their_own_pods_use_dns_and_get_no_rights() -> None:
+    rendered = helm(CHART, insecure=True)
+    assert variables(node(workload(rendered)))["TURNSTILE_PEERS"].startswith("dns:")
+    assert "serviceAccountName" not in pod(workload(rendered))
+    assert not {each["kind"] for each in rendered} & {"Role", "Secret", "ServiceAccount"}
 
 
 def test_without_a_checkpoint_nodes_have_no_right_to_a_secret() -> None:
@@ -83,7 +73,7 @@ def test_without_a_checkpoint_nodes_have_no_right_to_a_secret() -> None:
     assert all("secrets" not in rule["resources"] for rule in role["rules"])
 
 
-def test_the_values_of_a_former_release_get_the_defaults() -> None:
+def test_values_that_are_left_out_get_the_defaults() -> None:
     """`helm upgrade --reuse-values` leaves the newer values out, as null does."""
     assert helm(CHART, insecure=True, discovery=None, checkpoint=None) == helm(CHART, insecure=True)
     assert of_kind(helm(CHART, insecure=True, discovery="kubernetes", checkpoint=None), "Secret")
@@ -94,23 +84,6 @@ def test_two_releases_are_two_clusters() -> None:
     selector = named(first, "first-turnstile-peers")["spec"]["selector"]
     assert contains(workload(first)["spec"]["template"]["metadata"]["labels"], selector)
     assert not contains(workload(second)["spec"]["template"]["metadata"]["labels"], selector)
-
-
-def test_an_autoscaled_deployment_needs_expect(example_chart: Path, tmp_path: Path) -> None:
-    scaled = own_deployment()
-    del scaled["spec"]["replicas"]
-    chart = own_chart(example_chart, tmp_path, scaled)
-    with pytest.raises(ProgramError, match=r"has no replicas: set turnstile\.expect"):
-        helm(chart)
-    assert (
-        variables(node(workload(helm(chart, turnstile={"expect": 6}))))["TURNSTILE_EXPECT"] == "6"
-    )
-
-
-@pytest.mark.parametrize("expect", [2, 5])
-def test_expect_must_be_a_majority_of_the_pods(example_chart: Path, expect: int) -> None:
-    with pytest.raises(ProgramError, match=f"expect is {expect}: .* 4 pods.* set it to 3"):
-        helm(example_chart, turnstile={"expect": expect})
 
 
 @pytest.mark.parametrize(

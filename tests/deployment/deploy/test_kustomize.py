@@ -2,38 +2,14 @@
 
 from __future__ import annotations
 
-import re
 from pathlib import Path
 
 import pytest
-import yaml
-from harness import ROOT
 
-from manifests import (
-    LABEL,
-    bound_accounts,
-    contains,
-    kustomize,
-    named,
-    node,
-    overlay,
-    own_deployment,
-    parse,
-    pod,
-    variables,
-    workload,
-)
+from manifests import LABEL, contains, kustomize, named, own_deployment, parse, pod, workload
 from programs import run
 
-COMPONENTS = [
-    ("turnstile", "settings", "allow-peers"),
-    ("turnstile-in-process",),
-    ("sidecar",),
-    ("in-process",),
-    ("sidecar", "secure", "settings"),
-    ("sidecar", "kubernetes"),
-    ("in-process", "kubernetes-in-process"),
-]
+COMPONENTS = [("turnstile", "settings", "allow-peers"), ("turnstile-in-process",)]
 
 
 @pytest.mark.parametrize("components", COMPONENTS, ids="+".join)
@@ -50,7 +26,7 @@ def test_only_deployments_with_the_label_are_patched(
         assert named(rendered, name)["spec"]["template"]["metadata"]["labels"][LABEL] == "true"
 
 
-@pytest.mark.parametrize("components", [*COMPONENTS, ("embed", "tls"), ("library",)], ids="+".join)
+@pytest.mark.parametrize("components", COMPONENTS, ids="+".join)
 def test_a_deployment_keeps_what_it_has(tmp_path: Path, components: tuple[str, ...]) -> None:
     own = own_deployment(label="true")
     patched = workload(kustomize(tmp_path, [own], *components))
@@ -60,57 +36,22 @@ def test_a_deployment_keeps_what_it_has(tmp_path: Path, components: tuple[str, .
 
 def test_the_variables_of_a_node_are_added_to_those_of_the_worker(tmp_path: Path) -> None:
     own = own_deployment(label="true")
-    rendered = kustomize(tmp_path, [own], "in-process")
+    rendered = kustomize(tmp_path, [own], "turnstile-in-process")
     *kept, added = pod(workload(rendered))["containers"][0]["envFrom"]
     assert kept == pod(own)["containers"][0]["envFrom"]
-    assert "TURNSTILE_PEERS" in named(rendered, added["configMapRef"]["name"])["data"]
+    assert "TURNSTILE_PEER_LISTEN" in named(rendered, added["configMapRef"]["name"])["data"]
 
 
-def test_the_patch_of_the_manual_gives_the_rights_to_an_own_account(tmp_path: Path) -> None:
-    manual = (ROOT / "docs/operations/kubernetes.md").read_text()
-    (patch,) = re.findall(r"```yaml\n(patches:.*?)```", manual, re.DOTALL)
-    own = own_deployment(label="true")
-    pod(own)["serviceAccountName"] = "my-workers"
-    rendered = kustomize(tmp_path, ["base", own], "sidecar", "kubernetes", **yaml.safe_load(patch))
-    assert bound_accounts(rendered) == [pod(workload(rendered))["serviceAccountName"]]
-    assert bound_accounts(rendered) == ["my-workers"]
-
-
-@pytest.mark.parametrize(
-    ("former", "current"),
-    [
-        (["embed"], ["sidecar"]),
-        (["library"], ["in-process"]),
-        (["embed", "tls"], ["sidecar", "secure"]),
-    ],
-)
-def test_a_deprecated_component_needs_no_label(
-    tmp_path: Path, former: list[str], current: list[str]
+@pytest.mark.parametrize("component", ["turnstile", "turnstile-in-process"])
+def test_two_kustomizations_with_a_component_can_be_combined(
+    tmp_path: Path, component: str
 ) -> None:
-    declined = own_deployment("declined", "false")
-    rendered = kustomize(tmp_path, [own_deployment(), declined], *former)
-    assert rendered == kustomize(tmp_path, [own_deployment(label="true"), declined], *current)
-
-
-def test_the_deprecated_tls_secures_a_stateful_set_without_the_label(tmp_path: Path) -> None:
-    nodes = {**own_deployment(), "kind": "StatefulSet"}
-    pod(nodes)["containers"][0]["name"] = "turnstile"
-    assert "TURNSTILE_TLS_CERT" in variables(node(workload(kustomize(tmp_path, [nodes], "tls"))))
-
-
-def test_two_kustomizations_with_a_component_can_be_combined(tmp_path: Path) -> None:
-    for name in ("first", "second"):
-        kustomize(tmp_path / name, [own_deployment(name)], "embed")
+    own = [own_deployment(label="true")]
+    separate = [
+        resource
+        for name in ("first", "second")
+        for resource in kustomize(tmp_path / name, own, component, namePrefix=f"{name}-")
+    ]
     (tmp_path / "kustomization.yaml").write_text("resources: [first, second]")
-    rendered = parse(run("kubectl", "kustomize", tmp_path))
-    assert [node(each)["name"] for each in rendered] == ["turnstile", "turnstile"]
-
-
-def test_only_a_rust_worker_with_a_public_port_is_probed() -> None:
-    # `Node::start` opens no public port, so a probe would keep its pod unready for ever.
-    library = node(workload(overlay("connectors-worker-library")))
-    assert [field for field in library if field.endswith("Probe")] == []
-    server = node(workload(overlay("connectors-worker-server")))
-    assert server["readinessProbe"]["httpGet"]["path"] == "/readyz"
-    # Workers with `Server::start` have used the library overlay too, and need its settings.
-    assert library["env"] == server["env"]
+    combined = parse(run("kubectl", "kustomize", tmp_path))
+    assert sorted(combined, key=str) == sorted(separate, key=str)

@@ -1,4 +1,4 @@
-"""What holds for the nodes of every overlay and chart."""
+"""What holds for the nodes of all manifests and charts."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from harness import BINARY, ROOT
 
 from manifests import (
     CHART,
-    OVERLAYS,
     Resource,
     helm,
     kustomize,
+    labelled_deployment,
     named,
     node,
     node_environment,
@@ -24,11 +24,14 @@ from manifests import (
 from programs import VERSION, run
 
 SETTINGS = "max_keys = 4711\n"
-OTHERS = ["own with settings", "standalone with settings", "chart", "chart with TLS", "example"]
-OTHERS += ["in-process with Kubernetes", "chart with Kubernetes"]
+WITH_WORKERS = ["sidecar", "sidecar with settings", "in-process", "example"]
+OWN_PODS = ["standalone", "standalone with settings", "standalone with Kubernetes"]
+OWN_PODS += ["chart", "chart with TLS", "chart with Kubernetes"]
+
+in_own_pods = pytest.mark.parametrize("rendered", OWN_PODS, indirect=True)
 
 
-@pytest.fixture(scope="module", params=[*OVERLAYS, *OTHERS])
+@pytest.fixture(scope="module", params=[*OWN_PODS, *WITH_WORKERS])
 def rendered(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> list[Resource]:
@@ -39,19 +42,22 @@ def rendered(
         "metadata": {"name": "turnstile-settings"},
         "data": {"turnstile.toml": SETTINGS},
     }
+    own = labelled_deployment()
     match request.param:
-        case "own with settings":
-            return kustomize(folder, [settings, "workers"], "sidecar", "settings")
+        case "sidecar":
+            return kustomize(folder, [own], "turnstile")
+        case "sidecar with settings":
+            return kustomize(folder, [settings, own], "turnstile", "settings")
+        case "in-process":
+            return kustomize(folder, [own], "turnstile-in-process")
         case "standalone with settings":
             return kustomize(folder, [settings, "overlays/standalone"], "settings")
         case "chart":
             return helm(CHART, insecure=True, replicas=4)
         case "chart with TLS":
             return helm(CHART, tlsSecret="tls", accessSecret="access", settings=SETTINGS)
-        case "in-process with Kubernetes":
-            return kustomize(
-                folder, ["overlays/connectors-worker-embedded"], "kubernetes-in-process"
-            )
+        case "standalone with Kubernetes":
+            return kustomize(folder, ["overlays/standalone"], "kubernetes")
         case "chart with Kubernetes":
             return helm(CHART, insecure=True, discovery="kubernetes")
         case "example":
@@ -73,16 +79,12 @@ def settings(rendered: list[Resource], tmp_path_factory: pytest.TempPathFactory)
         file = tmp_path_factory.mktemp("settings") / path.name
         file.write_text(named(rendered, volume["configMap"]["name"])["data"][path.name])
         given["TURNSTILE_CONFIG"] = str(file)
-    if container["name"] != "turnstile":
-        # A worker keeps its log in memory. One in Rust has no public port, and needs no `insecure`.
-        given["TURNSTILE_MEMORY"] = "true"
-        if "TURNSTILE_LISTEN" not in given:
-            given["TURNSTILE_INSECURE"] = "true"
     run(BINARY, "config", "check", "--no-files", variables=given)
     shown = run(BINARY, "config", "show", variables=given)
     return dict(re.findall(r"^(\w+) +(\S+)", shown, re.MULTILINE))
 
 
+@in_own_pods
 def test_expect_is_a_majority_of_the_pods(
     rendered: list[Resource], settings: dict[str, str]
 ) -> None:
@@ -90,13 +92,12 @@ def test_expect_is_a_majority_of_the_pods(
     assert replicas / 2 < int(settings["expect"]) <= replicas
 
 
+@in_own_pods
 def test_the_gateway_leaves_half_of_the_memory(
     rendered: list[Resource], settings: dict[str, str]
 ) -> None:
-    container = node(workload(rendered))
-    if container["name"] == "turnstile":
-        limit = int(container["resources"]["limits"]["memory"].removesuffix("Gi")) << 30
-        assert int(settings["gateway_buffer_bytes"]) <= limit / 2
+    limit = node(workload(rendered))["resources"]["limits"]["memory"]
+    assert int(settings["gateway_buffer_bytes"]) <= (int(limit.removesuffix("Gi")) << 30) / 2
 
 
 def test_a_mounted_settings_file_is_read(
@@ -106,25 +107,24 @@ def test_a_mounted_settings_file_is_read(
     assert (settings["max_keys"] == "4711") == has_file
 
 
-def test_a_node_that_waits_for_its_cluster_is_not_restarted(rendered: list[Resource]) -> None:
+def test_a_node_that_waits_for_its_cluster_is_not_restarted(
+    rendered: list[Resource], settings: dict[str, str]
+) -> None:
     container = node(workload(rendered))
     for probe in (container.get("startupProbe"), container.get("livenessProbe")):
         if probe and probe["httpGet"]["path"] != "/livez":
-            assert probe["periodSeconds"] * probe["failureThreshold"] > 7 * 24 * 3600
+            # Only on the port for probes does /startz succeed without a cluster.
+            assert probe["httpGet"]["path"] == "/startz"
+            assert settings["probe_listen"] == f"0.0.0.0:{probe['httpGet']['port']}"
 
 
+@in_own_pods
 def test_a_rollout_waits_for_each_new_node(
-    rendered: list[Resource], settings: dict[str, str], request: pytest.FixtureRequest
+    rendered: list[Resource], settings: dict[str, str]
 ) -> None:
-    nodes = workload(rendered)
-    if nodes["kind"] == "Deployment":
-        assert nodes["spec"]["strategy"]["rollingUpdate"] == {"maxSurge": 1, "maxUnavailable": 0}
-    # `Node::start` ignores `listen`, and serves no probe.
-    is_library = request.node.callspec.params["rendered"] == "connectors-worker-library"
-    if settings["listen"] == "0.0.0.0:7878" and not is_library:
-        probe = node(nodes)["readinessProbe"]["httpGet"]
-        assert probe["path"] == "/readyz"
-        assert (probe.get("scheme") == "HTTPS") == (settings["tls_cert"] != "-")
+    probe = node(workload(rendered))["readinessProbe"]["httpGet"]
+    assert probe["path"] == "/readyz"
+    assert (probe.get("scheme") == "HTTPS") == (settings["tls_cert"] != "-")
 
 
 def test_a_node_that_uses_kubernetes_has_the_name_of_its_pod_and_a_token(
@@ -133,8 +133,10 @@ def test_a_node_that_uses_kubernetes_has_the_name_of_its_pod_and_a_token(
     has_rights = any(each["kind"] == "Role" for each in rendered)
     assert settings["peers"].startswith("kubernetes:") == has_rights
     if has_rights:
-        assert settings["name"] == "pod-1"
-        mounts = node(workload(rendered))["volumeMounts"]
+        container = node(workload(rendered))
+        # A node in a worker has the name of its host.
+        assert settings["name"] == "pod-1" or container["name"] != "turnstile"
+        mounts = container["volumeMounts"]
         assert settings["kubernetes_account"] in [mount["mountPath"] for mount in mounts]
 
 

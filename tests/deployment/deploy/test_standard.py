@@ -1,11 +1,10 @@
-"""The recommended set-up adds a secure node, and changes nothing else about a Deployment."""
+"""The set-up for workers adds a secure node, and changes nothing else about a Deployment."""
 
 import re
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, suppress
 
 import pytest
-import yaml
 from harness import BINARY, PATIENCE, ROOT, NodeProcess, free_addresses, wait_until
 
 from manifests import (
@@ -31,7 +30,7 @@ def render(request, tmp_path, example_chart):
     def rendered(own, *, denies=False):
         if request.param == "kustomize":
             return kustomize(tmp_path, [own], "turnstile", *["allow-peers"] * denies)
-        values = {"profile": "standard", "networkPolicy": {"defaultDeny": denies}}
+        values = {"networkPolicy": {"defaultDeny": denies}}
         return helm(own_chart(example_chart, tmp_path, own), turnstile=values)
 
     return rendered
@@ -107,8 +106,8 @@ def test_argo_cd_and_flux_never_remove_the_state_or_the_rights_to_save_it(render
         assert annotations["kustomize.toolkit.fluxcd.io/prune"] == "disabled"
 
 
-def test_the_legacy_checkpoint_is_never_pruned_either(tmp_path):
-    rendered = kustomize(tmp_path, ["overlays/connectors-worker-kubernetes"])
+def test_the_checkpoint_of_the_overlay_is_never_pruned_either(tmp_path):
+    rendered = kustomize(tmp_path, ["overlays/standalone"], "kubernetes")
     annotations = named(rendered, "turnstile-peers-checkpoint")["metadata"].get("annotations", {})
     assert "Prune=false" in annotations.get("argocd.argoproj.io/sync-options", "")
     assert annotations["kustomize.toolkit.fluxcd.io/prune"] == "disabled"
@@ -121,7 +120,7 @@ def test_the_proxy_of_istio_is_asked_to_start_before_the_node_and_to_end_after_i
 
 def test_own_certificates_are_refused_with_the_remedy(example_chart):
     values = {"profile": "standard", "tlsSecret": "tls", "accessSecret": "access"}
-    with pytest.raises(ProgramError, match="or set profile=legacy"):
+    with pytest.raises(ProgramError, match="remove both, and let the workers call"):
         helm(example_chart, turnstile=values)
 
 
@@ -133,16 +132,6 @@ def test_the_manual_needs_at_most_ten_lines():
 def test_the_readme_has_the_five_lines_of_the_manual():
     blocks = re.findall(r"```yaml\n(.*?)```", (ROOT / "README.md").read_text(), re.S)
     assert blocks == yaml_blocks("kubernetes.md")[:2]
-
-
-def test_the_remedies_for_legacy_installations_work(tmp_path, example_chart):
-    (patches,) = yaml_blocks("upgrading.md")
-    values = {"networkPolicy": {"defaultDeny": True}, "disruptionBudget": False}
-    for rendered in (
-        kustomize(tmp_path, ["overlays/connectors-worker"], **yaml.safe_load(patches)),
-        helm(example_chart, turnstile=values),
-    ):
-        assert (open_ports(rendered), of_kind(rendered, "PodDisruptionBudget")) == (ONLY_PEERS, [])
 
 
 def test_workers_start_without_a_cluster_and_the_gateway_lets_them_wait(tmp_path):

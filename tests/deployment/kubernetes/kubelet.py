@@ -45,7 +45,7 @@ class RunningPod(NodeCalls):
         number = len(workload.pods) + 1
         self.ip, self._loopback = f"127.0.20.{number}", f"127.0.21.{number}"
         self.node = NodeProcess([], log=None)
-        self.has_node = any(it["name"] == "turnstile-account" for it in self.spec["volumes"])
+        self.has_node = any(it["name"] == "turnstile-data" for it in self.spec["volumes"])
         self.is_ready = self.is_deleted = self.is_frozen = self.has_ended = False
         self.may_start = workload.may_start
         """Otherwise its init containers run, or its node's container waits for a restart."""

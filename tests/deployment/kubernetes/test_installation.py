@@ -7,15 +7,13 @@ from harness import wait_until
 
 import state
 from figures import RUNS, Figure, pause
-from meter import PER_MINUTE, PER_SECOND, TIGHT
-from releases import Release
+from meter import PER_MINUTE, TIGHT
 from workload import NAME
 
 pytestmark = pytest.mark.long
 
 FIRST_GRANT_SECONDS = 5
 STANDARD = ["kustomize", "helm"]
-RELEASE = Release("6b3807a")
 
 
 def check_state(workload):
@@ -30,7 +28,7 @@ def change_workers(workload):
 
 @pytest.mark.alone
 @pytest.mark.parametrize("size", [1, 4, 12])
-@pytest.mark.parametrize("set_up", [*STANDARD, "legacy helm"])
+@pytest.mark.parametrize("set_up", STANDARD)
 def test_one_apply_adds_nodes_to_a_running_deployment(workload, figures, set_up, size):
     workload.apply(set_up, size, is_plain=True)
     workload.settle(size)
@@ -46,7 +44,7 @@ def test_one_apply_adds_nodes_to_a_running_deployment(workload, figures, set_up,
 @pytest.mark.alone
 @pytest.mark.parametrize("run", range(RUNS))
 def test_scaling_through_zero_forgets_nothing_and_founds_one_cluster(workload, run):
-    workload.apply([*STANDARD, "legacy helm"][run % 3], 0)
+    workload.apply(STANDARD[run % 2], 0)
     meter = workload.meter(*TIGHT)
     for step, (size, foundings) in enumerate([(1, 1), (12, 1), (1, 1), (0, 1), (4, 2)]):
         workload.scale(size)
@@ -112,7 +110,7 @@ def test_a_rollout_needs_no_readiness_of_the_nodes(
         figures.check(Figure("a rollout that may end all old nodes first", seconds, 10, 0))
 
 
-@pytest.mark.parametrize("set_up", [*STANDARD, "legacy helm"])
+@pytest.mark.parametrize("set_up", STANDARD)
 def test_the_state_survives_an_uninstall(workload, set_up):
     workload.install(set_up, 3)
     state.set_up(workload)
@@ -139,55 +137,4 @@ def test_helm_keeps_the_key_and_the_state_when_it_replaces_and_rolls_back(worklo
     workload.helm("rollback", NAME, "1", "--server-side=false")
     workload.settle(2)
     assert key() == first
-    check_state(workload)
-
-
-@pytest.mark.alone
-def test_a_release_upgrades_by_a_rollout_and_then_moves_to_the_standard_profile(workload, figures):
-    def policies():
-        return [it["spec"] for it in workload.namespace.get("networkpolicies", "")["items"]]
-
-    workload.namespace.create("serviceaccounts", {"metadata": {"name": "own"}})
-    workload.pod["serviceAccountName"] = "own"
-    today, workload.source = workload.source, RELEASE.source
-    workload.images["turnstile:0.3.0"] = RELEASE.program
-    cluster = workload.install("legacy helm", 4)
-    assert workload.working()[0].status()["release"] == "0.3.0"
-    state.set_up(workload)
-    protection, old = policies(), workload.living()
-    began, meter = time.monotonic(), workload.meter(PER_SECOND, *TIGHT)
-
-    workload.source = today
-    workload.apply("legacy helm", 4)
-    workload.settle(4, without=old)
-    assert (workload.until_complete(), policies()) == (cluster, protection)
-    figures.check(pause("an upgrade from 0.3.0", meter.longest_pause(PER_SECOND, began)))
-
-    old = workload.living()
-    workload.apply("helm", 4)
-    workload.settle(4, without=old)
-    workload.until_complete()
-
-    workload.kubectl(
-        "annotate", "secret", workload.namespace.secret_name, "meta.helm.sh/release-name-"
-    )
-    for replicas in (0, 1):
-        workload.apply("helm", replicas, "--force-replace", "--server-side=false")
-        workload.settle(replicas)
-    check_state(workload)
-    meter.check_limits()
-
-
-def test_a_kustomization_with_its_own_account_moves_to_the_standard_component(workload):
-    workload.namespace.create("serviceaccounts", {"metadata": {"name": "own"}})
-    workload.pod["serviceAccountName"] = "own"
-    patch = "- {op: replace, path: /subjects/0/name, value: own}"
-    patches = [{"target": {"kind": "RoleBinding", "name": "turnstile-nodes"}, "patch": patch}]
-    components = ["ours/components/sidecar", "ours/components/kubernetes"]
-    resources = ["own.yaml", "ours/base"]
-    workload.install("kustomize", 2, resources=resources, components=components, patches=patches)
-    state.set_up(workload)
-    old = workload.living()
-    workload.apply("kustomize", 2, patches=patches)
-    workload.settle(2, without=old)
     check_state(workload)

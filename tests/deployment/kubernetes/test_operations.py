@@ -12,13 +12,12 @@ import state
 from figures import pause
 from meter import PER_MINUTE, PER_SECOND, TIGHT
 from programs import ProgramError
-from releases import Release
+from releases import PREVIOUS
 from workload import NAME
 
 pytestmark = pytest.mark.long
 
 MANUAL = (ROOT / "docs/operations/kubernetes.md").read_text()
-RELEASE = Release("82377ef")
 HEAL_DELAY_SECONDS = 4
 
 
@@ -167,7 +166,7 @@ def test_the_command_of_the_manual_drains_a_machine(workload):
 @pytest.mark.alone
 @pytest.mark.parametrize(
     ("set_up", "values"),
-    [("kustomize", {}), ("kustomize", {"namePrefix": "my-"}), ("helm", {})],
+    [("kustomize", {}), ("kustomize", {"namePrefix": "my-"}), ("helm", {"profile": "standard"})],
     ids=["kustomize", "prefix", "helm"],
 )
 def test_the_standard_set_up_of_a_release_upgrades_by_a_rollout(workload, figures, set_up, values):
@@ -175,11 +174,11 @@ def test_the_standard_set_up_of_a_release_upgrades_by_a_rollout(workload, figure
         images = {"images": [{"name": "turnstile", "newTag": tag}]}
         return values | (images if set_up == "kustomize" else {"image": {"tag": tag}})
 
-    workload.source = RELEASE.source
-    workload.images["turnstile:old"] = RELEASE.program
+    workload.source = PREVIOUS.source
+    workload.images["turnstile:old"] = PREVIOUS.program
     cluster = workload.install(set_up, 4, **tagged("old"))
     old = workload.living()
-    assert {pod.status()["release"] for pod in old} == {"0.4.0"}
+    assert {pod.status()["release"] for pod in old} == {"0.5.0"}
     state.set_up(workload)
     began = time.monotonic()
     meter = workload.meter(PER_SECOND, *TIGHT)
@@ -188,6 +187,6 @@ def test_the_standard_set_up_of_a_release_upgrades_by_a_rollout(workload, figure
     workload.apply(set_up, 4, **tagged("new"))
     workload.settle(4, without=old)
     assert (workload.until_complete(), workload.foundings()) == (cluster, 1)
-    figures.check(pause("an upgrade from 0.4.0", meter.longest_pause(PER_SECOND, began)))
+    figures.check(pause("an upgrade from 0.5.0", meter.longest_pause(PER_SECOND, began)))
     check_state(workload)
     meter.check_limits()

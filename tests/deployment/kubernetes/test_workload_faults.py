@@ -46,7 +46,7 @@ def test_workers_start_and_stay_ready_without_a_majority(workload, set_up):
     assert [status_of(it.ip, workload.probe_port, "/readyz") for it in (survivor, new)] == [503] * 2
 
 
-@pytest.mark.parametrize("set_up", ["helm", "legacy helm", "in-process"])
+@pytest.mark.parametrize("set_up", ["helm", "in-process"])
 def test_two_voters_in_a_crash_loop_are_replaced(workload, figures, set_up):
     workload.install(set_up, 5)
     state.set_up(workload)
@@ -66,7 +66,7 @@ def test_two_voters_in_a_crash_loop_are_replaced(workload, figures, set_up):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("set_up", ["in-process", "legacy helm"])
+@pytest.mark.parametrize("set_up", ["in-process", "helm"])
 def test_pods_in_their_init_containers_stop_nothing(workload, figures, set_up):
     workload.pod["initContainers"] = [{"name": "migrate", "image": "worker"}]
     cluster = workload.install(set_up, 3)
@@ -83,7 +83,7 @@ def test_pods_in_their_init_containers_stop_nothing(workload, figures, set_up):
 
 @pytest.mark.slow
 def test_a_majority_that_has_stopped_without_the_api_resumes_with_it(workload, api_access, figures):
-    cluster = workload.install("legacy helm", 5)
+    cluster = workload.install("helm", 5)
     leader, *_, last = workload.by_role()
     meter = workload.meter(PER_MINUTE, *TIGHT)
     api_access.refuse()

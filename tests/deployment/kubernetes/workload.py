@@ -19,7 +19,6 @@ from namespace import Namespace
 NAME = "x"
 """Of the Deployment and the release. `Namespace` knows the Lease and the Secret of that release."""
 
-VALUES = {"helm": {"profile": "standard"}, "legacy helm": {"discovery": "kubernetes"}}
 COMPONENTS = {"kustomize": "turnstile", "in-process": "turnstile-in-process"}
 
 _TEMPLATE = """{{ define "own" }}{{ toYaml .Values.own }}{{ end }}
@@ -99,7 +98,7 @@ class Workload(Cluster[RunningPod]):
         library = {"name": "turnstile-library", "version": "*", "alias": "turnstile"}
         chart = {"apiVersion": "v2", "name": NAME, "version": "1.0.0", "dependencies": [library]}
         self._write("Chart.yaml", chart)
-        values = {"own": own, "isPlain": is_plain, "turnstile": VALUES[set_up] | values}
+        values = {"own": own, "isPlain": is_plain, "turnstile": values}
         self._write("values.yaml", values)
         (self.folder / "templates").mkdir(exist_ok=True)
         (self.folder / "templates/all.yaml").write_text(_TEMPLATE)

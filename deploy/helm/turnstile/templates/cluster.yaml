@@ -1,11 +1,11 @@
 {{- $name := include "turnstile.name" .Release -}}
-{{- $cluster := dict "name" $name "release" .Release "values" .Values "servesAllPods" true
+{{- $cluster := dict "name" $name "release" .Release "values" .Values "hasOwnPods" true
   "expect" (add1 (div .Values.replicas 2)) -}}
 {{- $account := include "turnstile.account" $cluster -}}
 {{ include "turnstile.resources" $cluster }}
-{{- if include "turnstile.usesKubernetes" .Values }}
+{{- if include "turnstile.usesKubernetes" $cluster }}
 ---
-{{ include "turnstile.rights" (list $cluster (list $account)) }}
+{{ include "turnstile.rights" $cluster }}
 {{- end }}
 ---
 # The address for workers.
@@ -40,7 +40,7 @@ spec:
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      {{- if include "turnstile.usesKubernetes" .Values }}
+      {{- if include "turnstile.usesKubernetes" $cluster }}
       serviceAccountName: {{ $account }}
       {{- else }}
       # Nodes find each other by DNS, and need no rights in Kubernetes.

@@ -1,4 +1,3 @@
-# The legacy set-up has other names, so that its nodes keep their rights during a move to this one.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -4,6 +4,10 @@ metadata:
   name: any
 spec:
   template:
+    metadata:
+      annotations:
+        # The node's variables take the name from here, where it can follow a namePrefix.
+        turnstile.dev/service: turnstile-peers
     spec:
       containers:
         - name: turnstile
@@ -17,3 +21,14 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
           volumeMounts:
             - {name: turnstile-account, mountPath: /var/run/secrets/turnstile, readOnly: true}
+      volumes:
+        # The files that Kubernetes would otherwise mount into every container of the pod.
+        - name: turnstile-account
+          projected:
+            sources:
+              - serviceAccountToken: {path: token}
+              - configMap:
+                  name: kube-root-ca.crt
+                  items: [{key: ca.crt, path: ca.crt}]
+              - downwardAPI:
+                  items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]

@@ -1,7 +1,7 @@
 # Adds Turnstile to each Deployment that has the label turnstile.dev/node: "true", as a native
 # sidecar (Kubernetes 1.29 or later). The workers use it at 127.0.0.1:7878, their default.
 #
-# This component is complete: use it without `base`. See docs/operations/kubernetes.md.
+# See docs/operations/kubernetes.md.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 components:

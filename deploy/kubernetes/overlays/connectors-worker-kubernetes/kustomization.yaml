@@ -1,8 +1,2 @@
-# Workers with a node in each pod, which uses the API of Kubernetes instead of DNS:
-# kubectl apply -k deploy/kubernetes/overlays/connectors-worker-kubernetes
-apiVersion: kustomize.config.k8s.io/v1beta1
-kind: Kustomization
-resources:
-  - ../connectors-worker
-components:
-  - ../../components/kubernetes
+# This overlay is removed. The folder `base` stops its users with the steps of the move.
+resources: [../../base]

@@ -1,7 +1,2 @@
-# The same with TLS and roles. The workers need TURNSTILE_NODES=https://localhost:7878, and a token.
-apiVersion: kustomize.config.k8s.io/v1beta1
-kind: Kustomization
-resources:
-  - ../connectors-worker
-components:
-  - ../../components/secure
+# This overlay is removed. The folder `base` stops its users with the steps of the move.
+resources: [../../base]

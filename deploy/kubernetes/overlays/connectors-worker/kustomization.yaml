@@ -1,12 +1,2 @@
-# Workers with a node in each pod: kubectl apply -k deploy/kubernetes/overlays/connectors-worker
-apiVersion: kustomize.config.k8s.io/v1beta1
-kind: Kustomization
-resources:
-  - ../../base
-  - ../../workers
-components:
-  - ../../components/sidecar
-images:
-  - name: turnstile
-    newName: turnstile
-    newTag: 0.6.0
+# This overlay is removed. The folder `base` stops its users with the steps of the move.
+resources: [../../base]

@@ -45,6 +45,12 @@ spec:
             - name: TURNSTILE_PEERS
               value: dns:turnstile-peers.$(POD_NAMESPACE).svc.cluster.local.:7978
             - {name: TURNSTILE_EXPECT, value: "2"}
+            - {name: TURNSTILE_INSECURE, value: "false"}
+            - {name: TURNSTILE_TLS_CERT, value: /tls/tls.crt}
+            - {name: TURNSTILE_TLS_KEY, value: /tls/tls.key}
+            - {name: TURNSTILE_TLS_CA, value: /tls/ca.crt}
+            - {name: TURNSTILE_TLS_PEER_NAME, value: turnstile-peers}
+            - {name: TURNSTILE_ACCESS_FILE, value: /access/access}
             # Half of the memory limit below. Change them together.
             - {name: TURNSTILE_GATEWAY_BUFFER_BYTES, value: "536870912"}
             - {name: TURNSTILE_LOG_FORMAT, value: json}
@@ -53,14 +59,14 @@ spec:
             - {name: peers, containerPort: 7978}
           # Not /startz: a restart would not bring the missing pods that a node waits for.
           startupProbe:
-            httpGet: {path: /livez, port: turnstile}
+            httpGet: {path: /livez, port: turnstile, scheme: HTTPS}
             periodSeconds: 1
             failureThreshold: 300
           livenessProbe:
-            httpGet: {path: /livez, port: turnstile}
+            httpGet: {path: /livez, port: turnstile, scheme: HTTPS}
             periodSeconds: 5
           readinessProbe:
-            httpGet: {path: /readyz, port: turnstile}
+            httpGet: {path: /readyz, port: turnstile, scheme: HTTPS}
             periodSeconds: 2
             failureThreshold: 2
           resources:
@@ -75,6 +81,13 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           volumeMounts:
             - {name: turnstile-data, mountPath: /data}
+            - {name: turnstile-tls, mountPath: /tls, readOnly: true}
+            - {name: turnstile-access, mountPath: /access, readOnly: true}
+      volumes:
+        - name: turnstile-tls
+          secret: {secretName: turnstile-tls}
+        - name: turnstile-access
+          secret: {secretName: turnstile-access}
   volumeClaimTemplates:
     - metadata:
         name: turnstile-data

@@ -1,20 +1,22 @@
 {{- /* Rules between values, which values.schema.json can't state with a useful message. */}}
 
+{{- /* Takes the cluster. */}}
 {{- define "turnstile.checkValues" -}}
+{{- with .values -}}
+{{- if $.hasOwnPods -}}
 {{- if ne (empty .tlsSecret) (empty .accessSecret) -}}
 {{- fail "only one of tlsSecret and accessSecret is set: nodes need TLS and roles, so set both" -}}
-{{- end -}}
-{{- if include "turnstile.isStandard" . -}}
-{{- if .tlsSecret -}}
-{{- fail (print "tlsSecret is set, but with the profile standard the nodes generate their own key "
-  "and serve only their pod: remove tlsSecret and accessSecret, or set profile=legacy") -}}
-{{- end -}}
 {{- else if not (or .tlsSecret .insecure) -}}
 {{- fail (print "other pods reach the nodes, which needs TLS and roles: set tlsSecret and "
   "accessSecret, or insecure=true if only trusted pods reach them") -}}
 {{- end -}}
+{{- else if or .tlsSecret .accessSecret -}}
+{{- fail (print "tlsSecret or accessSecret is set, but sidecars generate their own key and serve "
+  "only their pod: remove both, and let the workers call their node without https://") -}}
+{{- end -}}
 {{- if and .settings .settingsConfigMap -}}
 {{- fail "settings and settingsConfigMap are both set: a node reads one file, so remove one" -}}
+{{- end -}}
 {{- end -}}
 {{- end }}
 

@@ -22,7 +22,7 @@ app.kubernetes.io/instance: {{ quote .release.Name }}
 app.kubernetes.io/managed-by: {{ .release.Service }}
 {{- end }}
 
-{{- /* If the cluster has `servesAllPods`, port 7878 is open unless its clients are listed. */}}
+{{- /* If the cluster has pods of its own, port 7878 is open unless its clients are listed. */}}
 {{- define "turnstile.resources" -}}
 # The addresses of all nodes, ready or not. Founding and healing rely on these records.
 apiVersion: v1
@@ -36,9 +36,7 @@ spec:
   selector: {{ include "turnstile.selector" . }}
   ports:
     - {name: peers, port: 7978}
-{{- $isStandard := include "turnstile.isStandard" .values }}
-{{- $budget := .values.disruptionBudget }}
-{{- if ternary (not $isStandard) $budget (kindIs "invalid" $budget) }}
+{{- if or .hasOwnPods .values.disruptionBudget }}
 ---
 # Draining a machine takes one node at a time, so that a majority of the voters stays.
 apiVersion: policy/v1
@@ -62,8 +60,8 @@ metadata:
 data:
   turnstile.toml: {{ toJson (.values.settings | default "") }}
 {{- end }}
-{{- $denies := .values.networkPolicy.defaultDeny }}
-{{- if and .values.networkPolicy.enabled (or $denies (not $isStandard)) }}
+{{- $policy := .values.networkPolicy }}
+{{- if and $policy.enabled (or .hasOwnPods $policy.defaultDeny) }}
 ---
 # Only nodes reach port 7978, and only clients the port with the metrics.
 apiVersion: networking.k8s.io/v1
@@ -81,12 +79,12 @@ spec:
             matchLabels: {{ include "turnstile.selector" . }}
       ports:
         - port: 7978
-    {{- if or .values.networkPolicy.clients .servesAllPods }}
-    - from: {{ toJson (.values.networkPolicy.clients | default list) }}
+    {{- if or $policy.clients .hasOwnPods }}
+    - from: {{ toJson ($policy.clients | default list) }}
       ports:
-        - port: {{ if $isStandard }}7879{{ else }}7878{{ end }}
+        - port: {{ if .hasOwnPods }}7878{{ else }}7879{{ end }}
     {{- end }}
-    {{- if not $denies }}
+    {{- if .hasOwnPods }}
     # A pod's first policy would close its other ports.
     - ports:
         - {port: 1, endPort: 7877}

@@ -1,13 +1,13 @@
 {{- /*
-What the nodes need for `discovery: kubernetes`. See _node.tpl for the cluster.
+What the nodes need to use the API of Kubernetes. See _node.tpl for the cluster.
 
 `helm upgrade --reuse-values` leaves out the defaults of values that the installed chart lacks, so
 the two conditions also work without theirs.
 */}}
 
-{{- /* Takes the values. It is empty if the nodes find each other by DNS. */}}
+{{- /* Takes the cluster. It is empty if the nodes find each other by DNS. */}}
 {{- define "turnstile.usesKubernetes" -}}
-{{- if or (eq (toString .discovery) "kubernetes") (include "turnstile.isStandard" .) }}true{{ end -}}
+{{- if or (not .hasOwnPods) (eq (toString .values.discovery) "kubernetes") }}true{{ end -}}
 {{- end }}
 
 {{- /* Takes the cluster. The name of its Secret, which is empty if it saves no checkpoint. */}}
@@ -15,21 +15,17 @@ the two conditions also work without theirs.
 {{- if ne (toString .values.checkpoint) "false" }}{{ .name }}-peers-checkpoint{{ end -}}
 {{- end }}
 
-{{- /*
-Takes the cluster. The name of the nodes' service account and Role. The profiles have different
-names, so that the old nodes keep their rights during a move.
-*/}}
+{{- /* Takes the cluster. The name of the nodes' service account and Role. */}}
 {{- define "turnstile.account" -}}
-{{ .name }}-{{ if include "turnstile.isStandard" .values }}cluster{{ else }}nodes{{ end }}
+{{ .name }}-{{ if .hasOwnPods }}nodes{{ else }}cluster{{ end }}
 {{- end }}
 
-{{- /* Takes the cluster and the names of its pods' service accounts. */}}
+{{- /* Takes the cluster. */}}
 {{- define "turnstile.rights" -}}
-{{- $cluster := first . -}}
-{{- $accounts := last . | uniq -}}
+{{- $cluster := . -}}
 {{- $account := include "turnstile.account" $cluster -}}
 {{- $secrets := compact (list (include "turnstile.checkpointSecret" $cluster)) -}}
-{{- if include "turnstile.isStandard" $cluster.values -}}
+{{- if not .hasOwnPods -}}
 {{- $secrets = append $secrets (printf "%s-peers-key" $cluster.name) -}}
 {{- end -}}
 apiVersion: rbac.authorization.k8s.io/v1
@@ -71,10 +67,7 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $account }}}
 subjects:
   {{- /* Without a namespace, a subject is in that of the RoleBinding. */}}
-  {{- range $accounts }}
-  - {kind: ServiceAccount, name: {{ quote . }}}
-  {{- end }}
-{{- if has $account $accounts }}
+  - {kind: ServiceAccount, name: {{ quote $account }}}
 ---
 # Only the node's container gets a token, from a volume of its own.
 apiVersion: v1
@@ -87,7 +80,6 @@ metadata:
     {{- /* Kubernetes deletes the Secret of a token whose account does not exist yet. */}}
     argocd.argoproj.io/sync-wave: "-1"
 automountServiceAccountToken: false
-{{- end }}
 {{- range $secrets }}
 {{- include "turnstile.emptySecret" (list $cluster .) }}
 {{- end }}

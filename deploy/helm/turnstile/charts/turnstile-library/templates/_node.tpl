@@ -1,15 +1,15 @@
 {{- /*
 The parts of a pod that runs a node. Each template takes a cluster, which is a dictionary:
-  name     the prefix of its resources, and the value of the label turnstile.dev/cluster
-  release  Helm's .Release
-  values   see values.yaml
-  expect   how many nodes found it
+  name        the prefix of its resources, and the value of the label turnstile.dev/cluster
+  release     Helm's .Release
+  values      see values.yaml
+  hasOwnPods  true in the chart `turnstile`; otherwise the nodes are sidecars
+  expect      how many nodes found it, if it has pods of its own
 */}}
 
-{{- /* The node's container. With the profile `legacy`, the caller adds a startup probe. */}}
+{{- /* The node's container. In a pod of its own, the caller adds a startup probe. */}}
 {{- define "turnstile.container" -}}
-{{- include "turnstile.checkValues" .values -}}
-{{- $scheme := ternary "HTTP" "HTTPS" (empty .values.tlsSecret) -}}
+{{- include "turnstile.checkValues" . -}}
 name: turnstile
 image: {{ printf "%s:%s" .values.image.repository .values.image.tag | quote }}
 imagePullPolicy: {{ .values.image.pullPolicy }}
@@ -27,9 +27,8 @@ env:
   {{- with .values.env }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
-{{- if include "turnstile.isStandard" .values }}
-{{ include "turnstile.standardProbes" . }}
-{{- else }}
+{{- if .hasOwnPods }}
+{{- $scheme := ternary "HTTP" "HTTPS" (empty .values.tlsSecret) }}
 ports:
   - {name: turnstile, containerPort: 7878}
   - {name: turnstile-peers, containerPort: 7978}
@@ -40,6 +39,8 @@ readinessProbe:
   httpGet: {path: /readyz, port: turnstile, scheme: {{ $scheme }}}
   periodSeconds: 2
   failureThreshold: 2
+{{- else }}
+{{ include "turnstile.sidecarProbes" . }}
 {{- end }}
 resources: {{ toJson (.values.resources | default dict) }}
 securityContext:
@@ -57,7 +58,7 @@ volumeMounts:
   - {name: turnstile-tls, mountPath: /tls, readOnly: true}
   - {name: turnstile-access, mountPath: /access, readOnly: true}
   {{- end }}
-  {{- if include "turnstile.usesKubernetes" .values }}
+  {{- if include "turnstile.usesKubernetes" . }}
   - {name: turnstile-account, mountPath: /var/run/secrets/turnstile, readOnly: true}
   {{- end }}
 {{- end }}
@@ -65,7 +66,10 @@ volumeMounts:
 {{- /* The settings that follow from the values. A map is a variable's `valueFrom`. */}}
 {{- define "turnstile.variables" -}}
 TURNSTILE_CONFIG: /etc/turnstile/turnstile.toml
-{{- if include "turnstile.isStandard" .values }}
+{{- if .hasOwnPods }}
+TURNSTILE_DATA: /data
+TURNSTILE_LISTEN: "0.0.0.0:7878"
+{{- else }}
 TURNSTILE_DATA: /data/log
 TURNSTILE_LISTEN: "127.0.0.1:7878"
 TURNSTILE_PROBE_LISTEN: "0.0.0.0:7879"
@@ -73,12 +77,9 @@ TURNSTILE_PEER_KEY_DIR: /data
 {{- with .values.commitInterval }}
 TURNSTILE_COMMIT_INTERVAL: {{ quote . }}
 {{- end }}
-{{- else }}
-TURNSTILE_DATA: /data
-TURNSTILE_LISTEN: "0.0.0.0:7878"
 {{- end }}
 TURNSTILE_PEER_LISTEN: "0.0.0.0:7978"
-{{- if include "turnstile.usesKubernetes" .values }}
+{{- if include "turnstile.usesKubernetes" . }}
 TURNSTILE_PEERS: "kubernetes:{{ .name }}-peers"
 TURNSTILE_KUBERNETES_ACCOUNT: /var/run/secrets/turnstile
 {{- $secret := include "turnstile.checkpointSecret" . }}
@@ -102,7 +103,7 @@ TURNSTILE_TLS_KEY: /tls/tls.key
 TURNSTILE_TLS_CA: /tls/ca.crt
 TURNSTILE_TLS_PEER_NAME: {{ quote .values.tlsPeerName }}
 TURNSTILE_ACCESS_FILE: /access/access
-{{- else if not (include "turnstile.isStandard" .values) }}
+{{- else if .hasOwnPods }}
 TURNSTILE_INSECURE: "true"
 {{- end }}
 {{- end }}
@@ -118,9 +119,9 @@ TURNSTILE_INSECURE: "true"
 - name: turnstile-access
   secret: {secretName: {{ quote .values.accessSecret }}}
 {{- end }}
-{{- if include "turnstile.isStandard" .values }}
+{{- if not .hasOwnPods }}
 {{ include "turnstile.tokenVolume" . }}
-{{- else if include "turnstile.usesKubernetes" .values }}
+{{- else if include "turnstile.usesKubernetes" . }}
 {{ include "turnstile.accountVolume" . }}
 {{- end }}
 {{- end }}

@@ -1,9 +1,4 @@
-{{- /* What the sidecar has only with `profile: standard`. See _node.tpl for the cluster. */}}
-
-{{- /* Takes the values. It is empty for the profile `legacy`. */}}
-{{- define "turnstile.isStandard" -}}
-{{- if eq (toString .profile) "standard" }}true{{ end -}}
-{{- end }}
+{{- /* What only a sidecar has. See _node.tpl for the cluster. */}}
 
 {{- /* Takes the cluster. */}}
 {{- define "turnstile.token" -}}
@@ -35,7 +30,7 @@ type: kubernetes.io/service-account-token
 On this port, /startz succeeds within 5 s, with or without a cluster. There is no readiness probe,
 which would take the workers out of their Services during an outage.
 */}}
-{{- define "turnstile.standardProbes" -}}
+{{- define "turnstile.sidecarProbes" -}}
 ports:
   - {name: turnstile-probe, containerPort: 7879}
   - {name: turnstile-peers, containerPort: 7978}

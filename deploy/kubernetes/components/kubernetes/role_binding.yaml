@@ -1,4 +1,3 @@
-# If your pods have another service account, add it to the subjects with a patch.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:

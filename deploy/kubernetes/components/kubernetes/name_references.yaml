@@ -3,7 +3,6 @@ nameReference:
   - kind: Service
     fieldSpecs:
       - {kind: Role, path: rules/resourceNames}
-      - {kind: Deployment, path: spec/template/metadata/annotations/turnstile.dev\/service}
       - {kind: StatefulSet, path: spec/template/metadata/annotations/turnstile.dev\/service}
   - kind: Lease
     group: coordination.k8s.io

@@ -1,6 +1,5 @@
-# Only nodes reach the port for nodes, 7978. Only containers of the same pod, and the probes of the
-# kubelet, reach the public one, 7878: for Prometheus, add a policy that allows it from its pods. All
-# other ports of the pods stay open, because workers may serve requests.
+# Only nodes reach the port for nodes, 7978. The public port, 7878, has a policy of its own. All
+# other ports of the pods stay open, for containers that you add.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

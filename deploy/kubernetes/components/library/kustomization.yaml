@@ -1,7 +1,0 @@
-# Deprecated: use `in-process`, which patches only Deployments with a label. This component patches
-# every Deployment, unless it has the label turnstile.dev/node: "false".
-apiVersion: kustomize.config.k8s.io/v1alpha1
-kind: Component
-components:
-  - ../deprecated/label-deployments
-  - ../in-process
