@@ -56,4 +56,15 @@ pub enum KubernetesError {
         /// The name of the Service.
         service: String,
     },
+    /// A pod of the Service runs a node whose state cannot reach this node.
+    #[error(
+        "the pod {pod} runs a node that finds its peers by DNS, so this node could neither join it \
+         nor restore its quotas: roll back, and follow \"Moving from the previous set-up\" in \
+         docs/operations/kubernetes.md"
+    )]
+    #[non_exhaustive]
+    PodWithDns {
+        /// The name of the pod.
+        pod: String,
+    },
 }

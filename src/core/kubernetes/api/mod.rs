@@ -102,10 +102,12 @@ impl Kubernetes {
 impl Shared {
     async fn check(&self) -> Result<(), CallError> {
         self.check_rights().await?;
-        match &self.needs.peers {
-            Some((service, _)) => self.selection(service).await.map(drop),
-            None => Ok(()),
+        let Some((service, _)) = &self.needs.peers else { return Ok(()) };
+        let selection = self.selection(service).await?;
+        if self.needs.has_generated_key && !self.needs.has_run {
+            self.refuse_pods_with_dns(&selection).await?;
         }
+        Ok(())
     }
 
     /// Records how the requests for one part of the view fare, and logs an outage once.

@@ -89,13 +89,18 @@ impl Spec {
             .collect()
     }
 
-    /// Whether the node takes its Service from the annotation. A patch may have named another one.
-    fn follows_annotation(&self) -> bool {
+    /// The value of `TURNSTILE_PEERS`, if a container states it.
+    fn peers(&self) -> Option<&str> {
         let containers = self.containers.iter().chain(&self.init_containers);
         let mut variables = containers.flat_map(|container| &container.env);
         // Of two variables with one name, the last one applies.
-        let peers = variables.rfind(|variable| variable.name == PEERS_VARIABLE);
-        peers.is_some_and(|peers| peers.value == PEERS_FROM_ANNOTATION)
+        let peers = variables.rfind(|variable| variable.name == PEERS_VARIABLE)?;
+        Some(&peers.value)
+    }
+
+    /// Whether the node takes its Service from the annotation. A patch may have named another one.
+    fn follows_annotation(&self) -> bool {
+        self.peers() == Some(PEERS_FROM_ANNOTATION)
     }
 
     /// Whether the node is a sidecar that gets the lowest CPU weight, beside a container with more.
@@ -182,6 +187,12 @@ impl Status {
             _ => Life::Pending,
         }
     }
+}
+
+/// Whether a pod runs a node that finds its peers by DNS.
+pub(super) fn runs_with_dns(pod: &PodObject) -> bool {
+    let runs = pod.status.as_ref().is_some_and(|status| status.phase == "Running");
+    runs && pod.spec.peers().is_some_and(|peers| peers.starts_with("dns:"))
 }
 
 /// How the pods of a Service are found, and where their nodes listen.

@@ -14,7 +14,7 @@ use kube::api::{ApiResource, ListParams, WatchEvent, WatchParams};
 use kube::{Api, Client};
 
 use super::connection::CallError;
-use super::objects::{PodObject, Selection};
+use super::objects::{PodObject, Selection, runs_with_dns};
 use super::{RETRY_DELAY, Shared};
 use crate::clock;
 use crate::engine::base::time::Timestamp;
@@ -66,6 +66,25 @@ impl Shared {
             let service = name.to_owned();
             KubernetesError::NoService { namespace, service }.into()
         })
+    }
+
+    /// Refuses to start beside nodes that find their peers by DNS. They lack the generated key and
+    /// take no Lease, so this node would found an empty cluster as soon as they have ended.
+    pub(super) async fn refuse_pods_with_dns(
+        &self,
+        selection: &Selection,
+    ) -> Result<(), CallError> {
+        let first_page = &ListParams::default().labels(&selection.labels).limit(PAGE_SIZE);
+        let listed = self.connection.call(|client, namespace| async move {
+            pods(client, &namespace).list(first_page).await
+        });
+        match listed.await?.items.into_iter().find(runs_with_dns) {
+            Some(found) => {
+                let pod = found.metadata.name.unwrap_or_default();
+                Err(KubernetesError::PodWithDns { pod }.into())
+            }
+            None => Ok(()),
+        }
     }
 
     /// Keeps the pods of the view current. Runs until it is dropped.
