@@ -17,10 +17,10 @@ use std::time::{Duration, Instant};
 use criterion::{Criterion, criterion_group, criterion_main};
 use governor::clock::FakeRelativeClock;
 use governor::{Quota, RateLimiter};
-use turnstile::engine::accounting::limiter::{Availability, LimitState};
-use turnstile::engine::base::time::{LocalTimeLine, Timestamp};
-use turnstile::engine::model::algorithm::Algorithm;
-use turnstile::engine::model::rate::RateLimit;
+use turnstile_core::engine::accounting::limiter::{Availability, LimitState};
+use turnstile_core::engine::base::time::{LocalTimeLine, Timestamp};
+use turnstile_core::engine::model::algorithm::Algorithm;
+use turnstile_core::engine::model::rate::RateLimit;
 
 mod machine;
 mod rig;

@@ -26,7 +26,7 @@ mod batch {
 }
 
 mod engine {
-    pub(crate) use turnstile::engine::{base, model};
+    pub(crate) use turnstile_core::engine::{base, model};
 }
 
 use batch::batcher::Batcher as _;

@@ -52,12 +52,13 @@
 //! # fn main() {}
 //! ```
 //!
-//! The environment of each pod tells its node how to find the others. The repository's overlay
-//! `connectors-worker-server` for Kubernetes sets these variables, and probes `/readyz`:
+//! The environment of each pod tells its node how to find the others. In Kubernetes, the
+//! repository's Kustomize component `turnstile-in-process` sets all variables, and the crate needs
+//! the feature `kubernetes`. Elsewhere, set these:
 //!
 //! | variable | meaning |
 //! |---|---|
-//! | `TURNSTILE_PEERS` | the other nodes, such as `dns:workers:7978` for a headless Service |
+//! | `TURNSTILE_PEERS` | the other nodes, such as `dns:workers:7978` |
 //! | `TURNSTILE_PEER_LISTEN` | the address at which they reach this node |
 //! | `TURNSTILE_EXPECT` | how many nodes found the cluster |
 //!
@@ -95,11 +96,7 @@
 //! | `cli` | the `turnstile` binary |
 //!
 //! For a small client of nodes that run elsewhere, set `default-features = false` and enable
-//! `client`. Without any feature, only the pure [`engine`] is built.
-
-#[cfg(feature = "server")]
-pub mod api;
-mod deprecated;
+//! `client`. Without any feature, only the values, such as [`RateLimit`], are built.
 
 #[cfg(any(feature = "client", feature = "node"))]
 pub use turnstile_core::{
@@ -112,21 +109,10 @@ pub use turnstile_core::{
 };
 #[cfg(feature = "node")]
 pub use turnstile_core::{CannotHeal, ClusterConfig, Node, NodeConfig, StartError, Storage};
-#[cfg(fuzzing)]
-#[doc(hidden)]
-pub use turnstile_core::{peers::decode_from_peer, spelling::parse_all};
-#[doc(hidden)]
-pub use turnstile_engine as engine;
 #[cfg(feature = "server")]
 pub use turnstile_server::assembly::{
     InvalidSettings, Server, ServerError, Settings, SettingsBuilder,
 };
-#[cfg(all(fuzzing, feature = "server"))]
-#[doc(hidden)]
-pub use turnstile_server::gateway::check_route_pattern;
-
-#[doc(hidden)]
-pub use self::deprecated::*;
 
 /// Runs `work`, in which serde reads and writes limits and reports as release 0.1.0 did.
 ///
@@ -135,7 +121,7 @@ pub use self::deprecated::*;
 /// written.
 #[cfg(feature = "serde")]
 pub fn with_serde_layout_0_1<T>(work: impl FnOnce() -> T) -> T {
-    engine::base::format::Format::OLDEST.apply(work).0
+    turnstile_engine::base::format::Format::OLDEST_READ.apply(work).0
 }
 
 /// Adaptors that throttle the requests of other libraries, each behind a feature of its name.
@@ -179,12 +165,10 @@ pub mod client {
     };
 }
 
-/// Finds addresses of other nodes: configured ones, and those behind DNS names.
+/// Where a node finds the other nodes: at addresses, or behind DNS names.
 #[cfg(feature = "node")]
 pub mod discovery {
-    pub use turnstile_core::discovery::{
-        DiscoveredPeers, Discovery, DiscoveryError, InvalidPeerSource, PeerSource,
-    };
+    pub use turnstile_core::discovery::{InvalidPeerSource, PeerSource};
 }
 
 /// Limits for the threads and tasks of one process, without a cluster.

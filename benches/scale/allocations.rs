@@ -7,8 +7,8 @@ use parking_lot::Mutex;
 use rand::RngExt as _;
 use tokio::task::JoinSet;
 use tonic::transport::{Channel, Endpoint};
-use turnstile::api::v1;
-use turnstile::api::v1::allocation_service_client::AllocationServiceClient;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::allocation_service_client::AllocationServiceClient;
 
 use crate::cluster::Cluster;
 

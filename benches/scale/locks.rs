@@ -5,14 +5,14 @@ use std::num::NonZeroU64;
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
-use turnstile::engine::accounting::ledger::{
+use turnstile_core::engine::accounting::ledger::{
     Action, Batch, BatchNumber, Command, Demand, EntrySteps, Ledger, LedgerEntry, Proposal,
 };
-use turnstile::engine::base::time::LedgerTime;
-use turnstile::engine::model::cost::Cost;
-use turnstile::engine::model::grant::{Incarnation, LogIndex, NodeId, ShardCount};
-use turnstile::engine::model::key::ConnectionKey;
-use turnstile::engine::model::rate::{Limits, RateLimit};
+use turnstile_core::engine::base::time::LedgerTime;
+use turnstile_core::engine::model::cost::Cost;
+use turnstile_core::engine::model::grant::{Incarnation, LogIndex, NodeId, ShardCount};
+use turnstile_core::engine::model::key::ConnectionKey;
+use turnstile_core::engine::model::rate::{Limits, RateLimit};
 
 const SIZES: [u32; 3] = [10_000, 100_000, 1_000_000];
 /// Nearly the largest batch of one node.

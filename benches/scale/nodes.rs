@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 
 use tokio::task::JoinSet;
 use tonic::transport::{Channel, Endpoint};
-use turnstile::api::v1;
-use turnstile::api::v1::peer_service_client::PeerServiceClient;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::peer_service_client::PeerServiceClient;
 
 use crate::cluster::Cluster;
 use crate::session::Probe;

@@ -3,10 +3,10 @@
 
 use std::time::{Duration, Instant};
 
-use turnstile::engine::accounting::ledger::{Action, Adjustment, Proposal, Verdict};
-use turnstile::engine::model::rate::Limits;
-use turnstile::engine::model::scope::{Scope, ScopeName, Scoping, Tenant};
-use turnstile::engine::scheduling::throttle::Acquire;
+use turnstile_core::engine::accounting::ledger::{Action, Adjustment, Proposal, Verdict};
+use turnstile_core::engine::model::rate::Limits;
+use turnstile_core::engine::model::scope::{Scope, ScopeName, Scoping, Tenant};
+use turnstile_core::engine::scheduling::throttle::Acquire;
 
 use crate::cluster::Cluster;
 use crate::owner::{Owner, exact_limit, request};

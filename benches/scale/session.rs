@@ -8,10 +8,10 @@ use tokio::task::JoinHandle;
 use tonic::codegen::tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Endpoint;
 use turnstile::RequestId;
-use turnstile::api::v1;
-use turnstile::api::v1::session_request::Message;
-use turnstile::api::v1::session_response::Message as Answer;
-use turnstile::api::v1::throttle_service_client::ThrottleServiceClient;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::session_request::Message;
+use turnstile_core::wire::v1::session_response::Message as Answer;
+use turnstile_core::wire::v1::throttle_service_client::ThrottleServiceClient;
 
 /// The maximum number of acquires in flight.
 const IN_FLIGHT: u32 = 512;

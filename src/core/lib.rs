@@ -28,7 +28,6 @@ pub mod config;
 #[cfg(feature = "node")]
 #[doc(hidden)]
 pub mod consensus;
-mod deprecated;
 #[cfg(feature = "node")]
 pub mod discovery;
 #[cfg(feature = "node")]

@@ -20,25 +20,5 @@
 pub mod accounting;
 pub mod base;
 pub mod cluster;
-#[doc(hidden)]
-pub mod deprecated;
 pub mod model;
 pub mod scheduling;
-
-// Programs of previous releases name these modules without their layers.
-#[doc(hidden)]
-pub use self::accounting::{allocation, ledger, limiter};
-#[doc(hidden)]
-pub use self::base::{fault, format, ignored, redaction as shown, remote_clock, time};
-#[doc(hidden)]
-pub use self::cluster::{failure_detector, founding, healing, health, leadership, membership};
-#[cfg(feature = "request-ids")]
-#[doc(hidden)]
-pub use self::model::request_id;
-#[doc(hidden)]
-pub use self::model::{
-    algorithm, calendar, cost, follow, grant, headroom, hold, invalid, key, label, pattern, rate,
-    reading, ring, scope, spelling, terms, ticket, warnings as doubt,
-};
-#[doc(hidden)]
-pub use self::scheduling::{acquire_request, attempts, proposals, queue, session, shard, throttle};

@@ -8,9 +8,9 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tonic::Code;
 use turnstile::Node;
-use turnstile::api::v1;
-use turnstile::engine::base::format::{Format, RELEASE};
-use turnstile::engine::model::grant::NodeId;
+use turnstile_core::engine::base::format::{Format, RELEASE};
+use turnstile_core::engine::model::grant::NodeId;
+use turnstile_core::wire::v1;
 
 use crate::fake_peer::{FakePeer, NODE};
 use crate::nodes::{connection, shut_down, start};

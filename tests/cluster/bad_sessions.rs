@@ -7,13 +7,13 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use tonic::Code;
-use turnstile::api::v1;
-use turnstile::api::v1::owner_message::Message as OwnerPayload;
-use turnstile::api::v1::routed_adjusted::Outcome as Adjusted;
-use turnstile::api::v1::routed_adjustment::Adjustment;
-use turnstile::api::v1::router_message::Message as RouterPayload;
 use turnstile::client::ConnectionKey;
 use turnstile::{Connection, Node};
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::owner_message::Message as OwnerPayload;
+use turnstile_core::wire::v1::routed_adjusted::Outcome as Adjusted;
+use turnstile_core::wire::v1::routed_adjustment::Adjustment;
+use turnstile_core::wire::v1::router_message::Message as RouterPayload;
 
 use crate::bad_peers::{assert_still_serving, cluster};
 use crate::fake_peer::{FakePeer, FakeSession, routed_acquire};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, UdpSocket};
 use std::time::{Duration, Instant};
 
-use turnstile::discovery::{DiscoveredPeers, Discovery, DiscoveryError, PeerSource};
+use turnstile_core::discovery::{DiscoveredPeers, Discovery, DiscoveryError, PeerSource};
 
 use crate::name_server::{AAAA, NameServer, Record, address_records, service_record};
 use crate::support::check_time;

@@ -8,10 +8,10 @@ use tokio::sync::mpsc;
 use tonic::codegen::tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
 use tonic::{Status, Streaming};
-use turnstile::api::v1;
-use turnstile::api::v1::owner_message::Message as OwnerPayload;
-use turnstile::api::v1::peer_service_client::PeerServiceClient;
-use turnstile::api::v1::router_message::Message as RouterPayload;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::owner_message::Message as OwnerPayload;
+use turnstile_core::wire::v1::peer_service_client::PeerServiceClient;
+use turnstile_core::wire::v1::router_message::Message as RouterPayload;
 
 use crate::support::{Polling, connect, key, soon};
 

@@ -2,9 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use turnstile::api::v1;
-use turnstile::api::v1::owner_message::Message as OwnerPayload;
-use turnstile::api::v1::router_message::Message as RouterPayload;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::owner_message::Message as OwnerPayload;
+use turnstile_core::wire::v1::router_message::Message as RouterPayload;
 
 use crate::fake_peer::{FakePeer, routed_acquire};
 use crate::nodes::{connection, start_one};

@@ -17,7 +17,7 @@ const OUTER_LAYERS: [&str; 8] = [
     "checkpoint claims clock config consensus discovery events header_values kubernetes listener \
      memory opaque readings refusal security spelling stop_reason telemetry wire",
     "admin drain owner peers router",
-    "adaptors client deprecated local",
+    "adaptors client local",
     "node testing",
     "api export gateway serving",
     "settings",
@@ -114,7 +114,7 @@ fn every_module_of_the_engine_is_in_a_layer() {
     let root = in_repository("src/engine");
     for file in rust_files(&root) {
         let top = file.strip_prefix(&root).unwrap().iter().next().unwrap().to_str().unwrap();
-        let is_above_all = ["lib.rs", "deprecated.rs"].contains(&top);
+        let is_above_all = top == "lib.rs";
         assert!(is_above_all || ENGINE_LAYERS.contains(&top), "{}", file.display());
     }
 }

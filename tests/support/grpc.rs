@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use tonic::transport::{Channel, Endpoint};
-use turnstile::api::v1;
+use turnstile_core::wire::v1;
 
 use super::deadline::soon;
 

@@ -42,8 +42,8 @@ pub(crate) async fn start_cluster(home: &Path, count: usize, flags: &[&str]) -> 
     nodes
 }
 
-/// Waits until each of these nodes knows all voters and owners, and the newest level. A node serves
-/// before that, but its cluster would not survive a kill, and acts as if it had a former release.
+/// Waits until each of these nodes knows all voters and owners. A node serves before that, but its
+/// cluster would not survive a kill.
 pub(crate) async fn wait_until_complete(nodes: &[SocketAddr]) {
     let voters = nodes.len().min(3);
     let owners = nodes.len().min(5);
@@ -52,7 +52,6 @@ pub(crate) async fn wait_until_complete(nodes: &[SocketAddr]) {
             let status = get(*node, "/v1/cluster").await.json();
             let count = |field: &str| status[field].as_array().map(Vec::len);
             (count("voters"), count("members")) == (Some(voters), Some(owners))
-                && status["level"] == status["newestLevel"]
         })
         .await;
     }

@@ -1,6 +1,6 @@
 //! The unary requests that take a slot.
 
-use turnstile::api::v1;
+use turnstile_core::wire::v1;
 
 pub(crate) fn acquire_request(acquire: v1::Acquire) -> v1::AcquireRequest {
     v1::AcquireRequest { acquire: Some(acquire) }

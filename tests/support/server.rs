@@ -5,8 +5,8 @@ use std::net::SocketAddr;
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
-use turnstile::api::{self, ApiServices, Bounds, FaultInjection};
 use turnstile::{Node, NodeConfig, Throttler};
+use turnstile_server::api::{self, ApiServices, Bounds, FaultInjection};
 
 use super::deadline::soon;
 use super::waiters::wait_for_waiters;

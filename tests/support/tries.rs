@@ -3,11 +3,11 @@
 use std::time::Instant;
 
 use tonic::transport::Channel;
-use turnstile::api::v1;
-use turnstile::api::v1::throttle_service_client::ThrottleServiceClient;
 use turnstile::client::Request;
-use turnstile::engine::scheduling::attempts::TRY_TIMEOUT;
 use turnstile::{AcquireError, Permit};
+use turnstile_core::engine::scheduling::attempts::TRY_TIMEOUT;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::throttle_service_client::ThrottleServiceClient;
 
 use super::deadline::soon;
 use super::requests::try_request;

@@ -51,13 +51,11 @@ impl Admin {
     /// report of an unused one is empty.
     ///
     /// # Errors
-    /// When the connection has no owner, or its owner does not answer. For a scope, also when a
-    /// node runs a release without scopes.
+    /// When the connection has no owner, or its owner does not answer.
     pub async fn connection(
         &self,
         key: &ConnectionKey,
     ) -> Result<(NodeId, ConnectionReport), AdminError> {
-        self.require_level_for(key).await?;
         let no_quorum = |_| AdminError::NoQuorum { waited: CLUSTER_TIMEOUT };
         let owner = self.parts().consensus.ledger().ring().borrow().owner(key);
         let ShardId { node, .. } = owner.ok_or(NoAnswer).map_err(no_quorum)?;

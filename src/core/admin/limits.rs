@@ -1,13 +1,10 @@
 //! Policies: limits that operators set for the whole cluster. Any node can change them.
 
-use std::borrow::Borrow;
-
 use super::connections::NoAnswer;
 use super::{Admin, AdminError};
 use crate::clock;
-use crate::consensus::cluster_level::WAITS_FOR_LEVEL;
 use crate::consensus::committer::CommitError;
-use crate::engine::accounting::ledger::{Command, CommandOutcome, Level, Reach};
+use crate::engine::accounting::ledger::{Command, CommandOutcome, Reach};
 use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::pattern::LimitPattern;
 use crate::engine::model::rate::Limits;
@@ -33,15 +30,12 @@ impl Admin {
     /// still count. Returns whether this has replaced other limits of the same pattern.
     ///
     /// # Errors
-    /// When there are too many patterns, the cluster does not answer, or the node has stopped. Also
-    /// when a node runs a release that lacks scopes or the kind of a limit, and they are used.
+    /// When there are too many patterns, the cluster does not answer, or the node has stopped.
     pub async fn set_limits(
         &self,
         pattern: LimitPattern,
         limits: Limits,
     ) -> Result<bool, AdminError> {
-        self.require_level_for(pattern.borrow()).await?;
-        self.require_level(Level::of_limits(&limits)).await?;
         for warning in warnings::of_policy(&pattern, &limits) {
             events::warn!(warning = printable(&warning), "a policy may not do what was meant");
         }
@@ -57,7 +51,6 @@ impl Admin {
     /// What the policy of a pattern reaches. `None` if no replica tells it.
     #[doc(hidden)]
     pub async fn reach(&self, pattern: LimitPattern) -> Option<Reach> {
-        self.parts().submitter.level().require(Level::of_standings()).ok()?;
         let reply = self.query_replica(AdminQuery::Reach(Some(pattern))).await;
         if let Ok(AdminReply::Reach(reach)) = reply { reach } else { None }
     }
@@ -66,10 +59,8 @@ impl Admin {
     /// immediately. Returns whether there were any.
     ///
     /// # Errors
-    /// When the cluster does not answer, or the node has stopped. For a pattern of scopes, also
-    /// when a node runs a release without scopes.
+    /// When the cluster does not answer, or the node has stopped.
     pub async fn delete_limits(&self, pattern: LimitPattern) -> Result<bool, AdminError> {
-        self.require_level_for(pattern.borrow()).await?;
         let command = Command::DeleteLimits { pattern };
         let Committed { outcome, is_retry } = self.commit_for(Audience::Replicas, &command).await?;
         #[expect(clippy::wildcard_enum_match_arm, reason = "other commands have these outcomes")]
@@ -84,13 +75,11 @@ impl Admin {
     /// callers' own limits apply.
     ///
     /// # Errors
-    /// When this node has no log and no replica answers. For a scope, also when a node runs a
-    /// release without scopes.
+    /// When this node has no log and no replica answers.
     pub async fn limits(
         &self,
         key: &ConnectionKey,
     ) -> Result<Option<(LimitPattern, Limits)>, AdminError> {
-        self.require_level_for(key).await?;
         Ok(self.policies(AdminQuery::EffectiveLimits(key.clone())).await?.pop())
     }
 
@@ -105,9 +94,6 @@ impl Admin {
         after: Option<LimitPattern>,
         at_most: usize,
     ) -> Result<Vec<(LimitPattern, Limits)>, AdminError> {
-        if let Some(after) = &after {
-            self.require_level_for(after.borrow()).await?;
-        }
         self.policies(AdminQuery::Policies(platform.map(str::to_owned), after, at_most)).await
     }
 
@@ -119,38 +105,10 @@ impl Admin {
         }
     }
 
-    /// Checks that the cluster has a level, or is about to have it.
-    ///
-    /// # Errors
-    /// When a former release may still run.
-    #[doc(hidden)]
-    pub async fn require_level(&self, needed: Level) -> Result<(), AdminError> {
-        for _ in 0..WAITS_FOR_LEVEL {
-            if self.parts().submitter.level() >= needed {
-                break;
-            }
-            clock::sleep(RETRY_DELAY).await;
-        }
-        Ok(self.parts().submitter.level().require(needed)?)
-    }
-
-    /// Checks that all nodes can decode a key. A release without scopes cannot if it has one.
-    ///
-    /// # Errors
-    /// When the key has a scope, and such a release may still run.
-    #[doc(hidden)]
-    pub async fn require_level_for(&self, key: &ConnectionKey) -> Result<(), AdminError> {
-        match key.scope() {
-            Some(_) => self.require_level(Level::of_scopes()).await,
-            None => Ok(()),
-        }
-    }
-
     /// Commits a command, and submits the command again until a leader answers.
     pub(super) async fn commit(&self, command: &Command) -> Result<Committed, AdminError> {
         let committed = async {
             let mut is_retry = false;
-            let mut waits = WAITS_FOR_LEVEL;
             loop {
                 match self.parts().submitter.submit(command).await {
                     Ok(outcome) => return Ok(Committed { outcome, is_retry }),
@@ -161,11 +119,7 @@ impl Admin {
                         }
                         clock::sleep(RETRY_DELAY).await;
                     }
-                    Err(CommitError::UpgradeNeeded(needed)) => {
-                        waits = waits.checked_sub(1).ok_or(needed)?;
-                        clock::sleep(RETRY_DELAY).await;
-                        continue;
-                    }
+                    Err(CommitError::UpgradeNeeded(needed)) => return Err(needed.into()),
                     Err(CommitError::NotLeader { .. }) => clock::sleep(RETRY_DELAY).await,
                 }
                 is_retry = true;

@@ -4,7 +4,6 @@ use futures_util::future::join_all;
 
 use super::connections::NoAnswer;
 use super::{Admin, AdminError, CLUSTER_TIMEOUT};
-use crate::engine::accounting::ledger::Level;
 use crate::engine::model::grant::NodeId;
 use crate::engine::model::key::ConnectionKey;
 use crate::engine::scheduling::shard::{ConnectionReport, HolderReport, QueuePage, QueueReport};
@@ -14,7 +13,7 @@ impl Admin {
     /// Returns a page of the requests that wait for a connection.
     ///
     /// # Errors
-    /// When the connection's owner does not answer, or a node runs a release that cannot do this.
+    /// When the connection's owner does not answer.
     #[doc(hidden)]
     pub async fn queue(
         &self,
@@ -23,9 +22,6 @@ impl Admin {
     ) -> Result<QueueReport, AdminError> {
         let no_answer = AdminError::NoQuorum { waited: CLUSTER_TIMEOUT };
         let Some((owner, _)) = self.owner(key) else { return Err(no_answer) };
-        if !self.can_survey(owner) {
-            self.parts().submitter.level().require(Level::of_surveys())?;
-        }
         match self.query(owner, AdminQuery::Queue(Some((key.clone(), page)))).await {
             Ok(AdminReply::Queue(Some(report))) => Ok(report),
             Ok(_) | Err(NoAnswer) => Err(no_answer),
@@ -33,7 +29,7 @@ impl Admin {
     }
 
     /// Returns the calls that hold the places in a report of this owner. `None` if the owner does
-    /// not answer, or may run a release that cannot do this.
+    /// not answer.
     #[doc(hidden)]
     pub async fn holders(
         &self,
@@ -42,9 +38,6 @@ impl Admin {
     ) -> Option<Vec<HolderReport>> {
         if !has_held_places(report) {
             return Some(Vec::new());
-        }
-        if owner != self.parts().consensus.node() {
-            self.parts().submitter.level().require(Level::of_holders()).ok()?;
         }
         let reply = self.query(owner, AdminQuery::Holders(Some(report.key.clone()))).await;
         if let Ok(AdminReply::Holders(holders)) = reply { holders } else { None }
@@ -74,14 +67,12 @@ impl Admin {
         self.parts().names.of(node)
     }
 
-    /// The number of requests that wait at all owners which answer. `None` while a former release
-    /// may run.
+    /// The number of requests that wait at all owners which answer.
     #[doc(hidden)]
-    pub async fn all_waiters(&self) -> Option<usize> {
-        self.parts().submitter.level().require(Level::of_surveys()).ok()?;
+    pub async fn all_waiters(&self) -> usize {
         let replies = self.ask_owners_and_self(AdminQuery::Waiters(())).await.into_iter();
         let count = |reply| if let Some(AdminReply::Waiters(count)) = reply { count } else { 0 };
-        Some(replies.map(|(_, reply)| count(reply)).sum())
+        replies.map(|(_, reply)| count(reply)).sum()
     }
 
     async fn ask_owners_and_self(&self, query: AdminQuery) -> Vec<(NodeId, Option<AdminReply>)> {
@@ -92,16 +83,8 @@ impl Admin {
             nodes.push(parts.consensus.node());
         }
         let query = &query;
-        let ask = |node| async move {
-            if self.can_survey(node) { self.query(node, query.clone()).await.ok() } else { None }
-        };
+        let ask = |node| async move { self.query(node, query.clone()).await.ok() };
         nodes.iter().copied().zip(join_all(nodes.iter().copied().map(ask)).await).collect()
-    }
-
-    /// Whether a node is known to understand the queries of this module.
-    fn can_survey(&self, node: NodeId) -> bool {
-        let parts = self.parts();
-        node == parts.consensus.node() || parts.submitter.level() >= Level::of_surveys()
     }
 }
 

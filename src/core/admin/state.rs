@@ -31,12 +31,9 @@ impl Admin {
             // A node that is cut off would export an outdated ledger, without the latest charges.
             self.commit(&Command::Tick).await?;
         }
-        if let Some(key) = request.cursor.key() {
-            self.require_level_for(key).await?;
-        }
         let query = AdminQuery::Export(request);
         let leader = self.parts().peers.as_ref().and_then(crate::peers::Peers::leader);
-        // The leader has applied all that was answered. It may run a release without exports.
+        // The leader has applied all that was answered.
         let of_leader = match leader {
             Some(leader) => self.query(leader, query.clone()).await.ok(),
             None => None,
@@ -54,7 +51,7 @@ impl Admin {
     /// Merges a part of an export.
     ///
     /// # Errors
-    /// When a node runs a former release, the cluster does not answer, or the node has stopped.
+    /// When the cluster does not answer, or the node has stopped.
     #[doc(hidden)]
     pub async fn import(&self, import: Import) -> Result<Merged, AdminError> {
         let merged = self.merge(&Command::Import(import)).await?;

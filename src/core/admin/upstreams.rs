@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use prost::Message as _;
 use tokio::sync::watch;
 
 use super::limits::{Committed, unexpected};
@@ -15,8 +14,6 @@ use crate::engine::accounting::ledger::{
 use crate::engine::model::grant::LogIndex;
 use crate::events;
 use crate::peers::{Audience, Relay};
-use crate::wire::upstream::needed_level;
-use crate::wire::v1;
 
 /// How long a command waits until this node knows its result. All nodes learn of a change within a
 /// few milliseconds, unless they are cut off.
@@ -27,8 +24,7 @@ impl Admin {
     /// and keeps its credential key. Returns whether it was registered before.
     ///
     /// # Errors
-    /// When a node would not understand the definition, there are too many upstreams, the cluster
-    /// does not answer, or the node has stopped.
+    /// When there are too many upstreams, the cluster does not answer, or the node has stopped.
     #[doc(hidden)]
     pub async fn set_upstream(
         &self,
@@ -53,12 +49,6 @@ impl Admin {
     }
 
     async fn commit_upstream(&self, command: Command) -> Result<bool, AdminError> {
-        // The ledger does not look into a definition, so its format does not show the level.
-        if let Command::SetUpstream { upstream, .. } = &command
-            && let Ok(message) = v1::Upstream::decode(upstream.definition.as_bytes())
-        {
-            self.require_level(needed_level(&message)).await?;
-        }
         #[expect(clippy::wildcard_enum_match_arm, reason = "other commands have these outcomes")]
         match self.commit_for(Audience::AllNodes, &command).await?.outcome {
             CommandOutcome::UpstreamSet { has_replaced, at } => {

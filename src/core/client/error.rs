@@ -353,9 +353,6 @@ impl From<RouteError> for AcquireError {
             }
             RouteError::OwnerUnreachable { waited } => Self::Unavailable { waited },
             RouteError::Stopped { reason } => Self::Stopped { reason },
-            RouteError::UpgradeNeeded(needed) => {
-                Self::UpgradeNeeded { message: needed.to_string() }
-            }
         }
     }
 }
@@ -384,9 +381,6 @@ impl From<Refusal> for AcquireError {
             },
             Refusal::LimitsDiffer { in_force, scope } => {
                 Self::LimitsDiffer { in_force }.in_scope(scope)
-            }
-            Refusal::ScopeOrder { narrow, wide } => {
-                InvalidInput::ScopeOrder { narrow: narrow.into(), wide: wide.into() }.into()
             }
             Refusal::RequestIdReused => Self::RequestIdReused,
             Refusal::AlreadyGranted => Self::AlreadyGranted,

@@ -12,12 +12,12 @@ pub struct FullExplanation {
     /// The number of deferred requests ahead of this request. The owner skips deferred requests
     /// while they are away.
     pub deferred_ahead: usize,
-    /// What blocks the request. `None` if a node of a previous release has answered.
+    /// What blocks the request.
     pub blocked_by: Option<Blocker>,
     /// The scope that the request waits for, and in which its position counts. `None` if the
     /// request waits for the connection.
     pub scope: Option<String>,
-    /// Why the request waits, in more detail. `None` if a node of a previous release has answered.
+    /// Why the request waits, in more detail.
     pub cause: Option<Cause>,
 }
 

@@ -102,7 +102,7 @@ pub use self::reconcile::{ReconcileError, Reconciled};
 #[cfg(feature = "node")]
 use self::recorder::Recorder;
 #[cfg(feature = "cli")]
-pub use self::remote::{OneShot, OneShotError, probe_scopes, without_scopes};
+pub use self::remote::{OneShot, OneShotError};
 pub use self::reporter::Reporter;
 pub use self::request::{OnUnreachable, Request};
 #[cfg(feature = "cli")]

@@ -65,8 +65,10 @@ impl Target {
     }
 
     /// The address without options.
+    #[expect(clippy::expect_used, reason = "a version is a valid value of a header")]
     pub fn endpoint(&self) -> Endpoint {
-        Endpoint::from(self.uri.clone()).tcp_nodelay(true)
+        let endpoint = Endpoint::from(self.uri.clone()).tcp_nodelay(true);
+        endpoint.user_agent(concat!("turnstile-rust/", env!("CARGO_PKG_VERSION"))).expect("ASCII")
     }
 
     /// Opens a connection with these options.

@@ -91,8 +91,6 @@ impl<N: Fn(NodeId) -> Option<String>> LastLogged<N> {
                 learners = %list(&learners),
                 voter_names = self.names(&voters),
                 learner_names = self.names(&learners),
-                // A deprecated name, for queries that were written against release 0.1.0.
-                spares = %list(&learners),
                 "the replicas of the log have changed"
             );
             self.voters = voters;
@@ -112,9 +110,6 @@ impl<N: Fn(NodeId) -> Option<String>> LastLogged<N> {
                 %left,
                 joined_names = self.names(members.difference(&self.members)),
                 left_names = self.names(self.members.difference(&members)),
-                // Deprecated names, for queries that were written against release 0.1.0.
-                came = %joined,
-                went = %left,
                 "the owners of connections have changed"
             );
             // The first ring shows who is there, not who has come.

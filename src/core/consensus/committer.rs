@@ -6,7 +6,7 @@
 //! ```
 //!
 //! Promises: stamps increase in log order. A command is answered after its entry was committed and
-//! applied.
+//! applied. No command is applied below [`Level::OLDEST_SERVED`].
 //!
 //! Must not: stamp a command before this leader has applied an entry of its own term, because only
 //! then does the leader know the newest stamp. Must not stamp a command without a mandate, which is
@@ -21,7 +21,6 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 use tokio::sync::{mpsc, oneshot, watch};
 
-use super::Consensus;
 use super::calendar::CalendarWriter;
 use super::mandate_gate::MandateGate;
 use super::raft_status::{Roles, since_quorum_ack};
@@ -29,9 +28,10 @@ use super::state_machine::LedgerReader;
 use super::stopwatch::Stopwatch;
 use super::storage_failure::StorageFailure;
 use super::types::{Metrics, Raft};
+use super::{Consensus, log_raised_level};
 use crate::clock::{self, Clock};
 use crate::engine::accounting::ledger::{
-    Command, CommandOutcome, LeaderClock, LedgerEntry, UpgradeNeeded,
+    Command, CommandOutcome, LeaderClock, LedgerEntry, Level, UpgradeNeeded,
 };
 use crate::engine::base::time::LedgerTime;
 use crate::engine::model::grant::NodeId;
@@ -189,8 +189,11 @@ impl Writer {
             self.leader_clock = LeaderClock::default();
             self.calendar.forget_ledger_time();
         }
-        let own = usize::from(calendar.is_some());
-        commands.splice(..0, calendar);
+        let new_level = self.new_level();
+        let raise = new_level.map(|to| Command::RaiseLevel { to });
+        let own = usize::from(raise.is_some()) + usize::from(calendar.is_some());
+        commands.splice(..0, raise.into_iter().chain(calendar));
+        let is_new_cluster = new_level.is_some() && self.ledger.is_empty();
         let another_term = self.roles.wait_for(|roles| roles.term > term);
         let written = tokio::select! {
             biased;
@@ -200,6 +203,9 @@ impl Writer {
         };
         match written {
             Ok(mut response) => {
+                if let Some(level) = new_level.filter(|_| !is_new_cluster) {
+                    log_raised_level(level);
+                }
                 response.data.drain(..own);
                 Ok(response.data)
             }
@@ -214,6 +220,16 @@ impl Writer {
                 Err(CommitError::Stopped { reason: self.failure.reason_of(&fatal) })
             }
         }
+    }
+
+    /// The level to which the next entry must raise the ledger before its commands, if any.
+    ///
+    /// This raise does not wait for silent replicas, because nothing is granted before it.
+    fn new_level(&self) -> Option<Level> {
+        if self.ledger.level() >= Level::OLDEST_SERVED {
+            return None;
+        }
+        Some(if self.ledger.is_empty() { Level::newest() } else { Level::OLDEST_SERVED })
     }
 
     /// Waits briefly until Raft's leader lease is valid.

@@ -2,15 +2,50 @@
 
 use std::time::Duration;
 
+use super::Consensus;
 use super::committer::CommitError;
 use super::submitter::Submitter;
-use crate::clock;
+use crate::clock::{self, Stopwatch};
 use crate::engine::accounting::ledger::{Command, Level};
 use crate::events;
 use crate::stop_reason::StopReason;
 
 /// How long a node waits before it submits a command again.
 const RETRY_DELAY: Duration = Duration::from_millis(20);
+
+/// How long a cluster may stay below the served level before that is logged. A leader of 0.5.0
+/// raises the level 10 s after its restart.
+const LEVEL_WARNING_AFTER: Duration = Duration::from_secs(15);
+
+/// Returns when the cluster has a level at which this release serves. Cancel-safe.
+///
+/// # Errors
+/// When consensus has stopped.
+pub(crate) async fn until_level_is_served(
+    consensus: &Consensus,
+    submitter: &Submitter,
+) -> Result<(), StopReason> {
+    let mut levels = consensus.ledger().levels();
+    let waiting = Stopwatch::start();
+    let mut has_warned = false;
+    while let Err(error) = submitter.level().require(Level::OLDEST_SERVED) {
+        let raft = consensus.raft_status();
+        // The committer raises the level in the first entry that it writes.
+        if raft.is_leader && submitter.submit_as_leader(Command::Tick).await.is_ok() {
+            break;
+        }
+        let is_stuck = !consensus.ledger().is_empty() && raft.leader.is_some() && !raft.is_leader;
+        if is_stuck && !has_warned && waiting.elapsed() >= LEVEL_WARNING_AFTER {
+            events::warn!(%error, "this node serves nothing until the leader raises the level");
+            has_warned = true;
+        }
+        // A node without a log learns the level from pings, which notify no channel.
+        if let Ok(Err(_stopped)) = clock::timeout(RETRY_DELAY, levels.changed()).await {
+            return Err(consensus.ended().await);
+        }
+    }
+    Ok(())
+}
 
 /// Holds each connection back for its longest window, but at most for `at_most`. Grants from before
 /// the cluster was founded are unknown.
@@ -40,7 +75,7 @@ pub(crate) async fn raise_level(
     Ok(())
 }
 
-/// Logs the moment from which former releases refuse the cluster and its directories.
+/// Logs the moment from which older releases refuse the cluster and its directories.
 pub(crate) fn log_raised_level(level: Level) {
     events::info!(ledger_level = %level, "raised the ledger's level");
 }

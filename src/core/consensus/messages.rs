@@ -1,5 +1,5 @@
-//! Raft's messages as nodes encode them. The layouts are those of openraft 0.9, which releases up
-//! to 0.3.0 use.
+//! Raft's messages as nodes encode them. The layouts belong to our formats, so they do not follow
+//! the types of openraft.
 
 use openraft::errors::Infallible;
 use openraft::raft::{
@@ -9,10 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::snapshot_transfer::{SnapshotPart, TransferStatus};
 use super::types::{LogId, TypeConfig, Vote};
-use crate::engine::base::format::{Format, Since};
-
-/// The first format with pre-votes and leader transfers.
-pub(super) const PRE_VOTE_FORMAT: Format = Format::new(18);
+use crate::engine::base::format::Since;
 
 /// A request from one node's Raft to another's.
 #[derive(Debug, Serialize, Deserialize)]
@@ -109,8 +106,7 @@ impl RaftError {
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Fatal {
-    /// A previous release sends the details of its error here. Such a reply does not decode, which
-    /// fails the call as the error itself would.
+    /// Never sent. It keeps the numbers of the other variants.
     StorageError(Infallible),
     Panicked,
     Stopped,

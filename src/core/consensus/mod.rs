@@ -34,7 +34,7 @@ mod append_calls;
 mod calendar;
 mod cluster_events;
 mod cluster_identity;
-pub(crate) mod cluster_level;
+mod cluster_level;
 pub(crate) mod committer;
 mod downtime;
 mod elections;
@@ -84,7 +84,9 @@ use self::committer::{CommitError, Committer};
 use self::elections::Elections;
 #[cfg(test)]
 pub(crate) use self::joining::join_ring;
-pub(crate) use self::joining::{begin_cold_start_wait, log_raised_level, raise_level};
+pub(crate) use self::joining::{
+    begin_cold_start_wait, log_raised_level, raise_level, until_level_is_served,
+};
 use self::mandate_gate::MandateGate;
 use self::network::Network;
 #[cfg(fuzzing)]

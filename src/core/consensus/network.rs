@@ -14,11 +14,11 @@ use openraft::{EmptyNode, RaftNetworkV2};
 use super::acknowledgements::Acknowledgements;
 use super::append_calls::{Heartbeats, Replication};
 use super::elections::Elections;
-use super::messages::{PRE_VOTE_FORMAT, RaftError, RaftMessage, RaftReply};
+use super::messages::{RaftError, RaftMessage, RaftReply};
 use super::snapshot_transfer::{self, IncomingSnapshot, TransferError};
 use super::transport::{CallKind, Transport};
 use super::types::{Raft, Snapshot, TypeConfig, Vote};
-use crate::clock::{self, Clock};
+use crate::clock::Clock;
 use crate::engine::accounting::ledger::LedgerSnapshot;
 use crate::engine::model::grant::NodeId;
 use crate::wire::codec::{self, CodecError};
@@ -170,16 +170,10 @@ impl RaftPeer {
     }
 
     async fn call(&self, message: RaftMessage, within: Duration) -> Result<RaftReply, CallError> {
-        let body = codec::encode_commands(&message).map_err(|error| CallError::new(&error))?;
+        let body = codec::encode(&message).map_err(|error| CallError::new(&error))?;
         let called = self.network.transport.call(self.target, CallKind::Raft, body, within).await;
         let body = called.map_err(|error| CallError::new(&error))?;
         codec::decode(&body).map_err(|error| CallError::new(&error))
-    }
-
-    /// Whether the peer's release has neither pre-votes nor leader transfers.
-    fn lacks_pre_vote(&self) -> bool {
-        let newest = self.network.transport.newest_level_of(self.target);
-        newest.is_some_and(|level| level.format() < PRE_VOTE_FORMAT)
     }
 }
 
@@ -226,12 +220,9 @@ impl RaftNetworkV2<TypeConfig> for RaftClient {
 
     async fn vote(
         &mut self,
-        mut request: VoteRequest<TypeConfig>,
+        request: VoteRequest<TypeConfig>,
         _: RPCOption,
     ) -> RpcResult<VoteResponse<TypeConfig>> {
-        if self.peer.lacks_pre_vote() {
-            request.leadership_transfer_from = None;
-        }
         self.peer.request_vote(RaftMessage::Vote(request.into())).await
     }
 
@@ -244,9 +235,6 @@ impl RaftNetworkV2<TypeConfig> for RaftClient {
         if !elections.may_campaign(clock.now(), &request) {
             return Err(CallError::from_string("another election may still succeed").into());
         }
-        if self.peer.lacks_pre_vote() {
-            return Ok(VoteResponse::new(request.vote, None, true));
-        }
         self.peer.request_vote(RaftMessage::PreVote(request.into())).await
     }
 
@@ -255,16 +243,7 @@ impl RaftNetworkV2<TypeConfig> for RaftClient {
         request: TransferLeaderRequest<TypeConfig>,
         _: RPCOption,
     ) -> RpcResult<TransferLeaderResponse<TypeConfig>> {
-        let RaftPeer { target, network } = &self.peer;
-        if !self.peer.lacks_pre_vote() {
-            self.peer.call(RaftMessage::TransferLeader(request), CALL_TIMEOUT).await?;
-        } else if *request.to_node_id() == target.get() {
-            // The voters refuse an ordinary election until this leader's lease has expired.
-            clock::sleep(network.elections.timeouts().lease()).await;
-            let kind = CallKind::TriggerElection;
-            let called = network.transport.call(*target, kind, Vec::new(), CALL_TIMEOUT).await;
-            called.map_err(|error| CallError::new(&error))?;
-        }
+        self.peer.call(RaftMessage::TransferLeader(request), CALL_TIMEOUT).await?;
         Ok(Ok(()))
     }
 

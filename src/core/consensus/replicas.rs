@@ -157,13 +157,6 @@ impl Consensus {
         }
     }
 
-    /// Starts an election, because a leader of a previous release transfers its leadership.
-    pub(crate) async fn trigger_election(&self) {
-        if let Err(error) = self.raft.trigger().elect(false).await {
-            events::debug!(%error, "cannot start an election");
-        }
-    }
-
     /// Transfers leadership from this node to another voter. Returns when another node leads, or
     /// when none was elected in time. An ordinary election follows then. Cancel-safe.
     pub(crate) async fn transfer_leadership(&self, node: NodeId) {

@@ -13,6 +13,7 @@ use super::storage::{self, SnapshotStore};
 use super::types::{Meta, Snapshot, TypeConfig};
 use crate::clock;
 use crate::engine::accounting::ledger::{LedgerSnapshot, Level};
+use crate::engine::base::format::Format;
 use crate::events;
 use crate::wire::codec::CodecError;
 
@@ -53,7 +54,7 @@ impl Snapshots {
         if meta.last_log_id < self.saved.lock().last_log_id {
             return Ok(());
         }
-        self.store.require_format(level.format())?;
+        self.store.require_format(level.format().max(Format::OLDEST_WRITTEN))?;
         self.store.save(meta, chunks)?;
         *self.saved.lock() = meta.clone();
         Ok(())

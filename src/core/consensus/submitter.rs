@@ -62,11 +62,6 @@ impl Submitter {
         self.level.get()
     }
 
-    /// Returns a handle that reads the level without keeping consensus alive.
-    pub(crate) const fn cluster_level(&self) -> &ClusterLevel {
-        &self.level
-    }
-
     /// Refuses a command that a previous release in the cluster could not decode.
     fn check_level(&self, command: &Command) -> Result<(), CommitError> {
         let level = self.level();
@@ -140,7 +135,7 @@ impl Submitter {
         command: &Command,
     ) -> Result<CommandOutcome, CommitError> {
         let no_answer = || CommitError::NotLeader { leader: Some(leader) };
-        let body = codec::encode_commands(command).map_err(|error| CommitError::Stopped {
+        let body = codec::encode(command).map_err(|error| CommitError::Stopped {
             reason: StopReason::internal(error.to_string()),
         })?;
         match self.transport.call(leader, CallKind::Commit, body, COMMIT_TIMEOUT).await {

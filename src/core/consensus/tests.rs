@@ -6,7 +6,7 @@ use super::proposer::{Inbox, Ownership, Proposer};
 use super::*;
 use crate::config::Storage;
 use crate::engine::accounting::ledger::{
-    Action, Batch, BatchNumber, CommandOutcome, Demand, Level, Proposal, Restore, Verdict,
+    Action, Batch, BatchNumber, CommandOutcome, Demand, Level, Proposal, Verdict,
 };
 use crate::engine::model::cost::Cost;
 use crate::engine::model::grant::{Epoch, Incarnation, LogIndex, ShardCount};
@@ -81,22 +81,31 @@ impl Running {
 }
 
 #[tokio::test]
-async fn a_command_of_a_newer_format_is_refused_until_the_level_is_raised() {
+async fn the_first_entry_of_a_cluster_raises_it_to_the_newest_level() {
+    let clock = Clock::start();
+    let opened = open(&Storage::Memory, None, clock).await.unwrap();
+    let consensus =
+        Consensus::start(opened, Arc::new(transport::NoTransport), clock).await.unwrap();
+    consensus.found_single_node().await.unwrap();
+    let (submitter, commits) = consensus.submitter(Duration::ZERO);
+    tokio::spawn(commits);
+    let outcome = loop {
+        match submitter.submit(&Command::Tick).await {
+            Ok(outcome) => break outcome,
+            Err(_) => tokio::task::yield_now().await,
+        }
+    };
+    assert_eq!(outcome, CommandOutcome::Ticked);
+    assert_eq!(consensus.ledger().level(), Level::newest());
+    consensus.shutdown().await;
+}
+
+#[tokio::test]
+async fn a_new_directory_names_the_oldest_release_that_opens_it() {
     let directory = tempfile::tempdir().unwrap();
     let node = start(directory.path()).await;
-    let command = Command::Restore(Restore::default());
-    let refused = node.submitter.submit(&command).await.unwrap_err().to_string();
-    assert_eq!(
-        refused,
-        "this needs level 2 of the ledger, but the cluster is at level 1: upgrade all nodes to \
-         release 0.2.0 or later"
-    );
-    assert!(!directory.path().join("format").exists());
-
-    raise_level(&node.submitter, Level::FIRST, Level::new(2)).await.unwrap();
-    node.submitter.submit(&command).await.unwrap();
     let needs = std::fs::read_to_string(directory.path().join("format")).unwrap();
-    assert_eq!(needs, "format 9\nrelease 0.2.0\n");
+    assert_eq!(needs, "format 19\nrelease 0.5.0\n");
     node.end().await;
 }
 

@@ -20,8 +20,6 @@ pub(crate) enum CallKind {
     Commit,
     /// A message of the Paxos round that founds a cluster.
     Founding,
-    /// A request to start an election now, sent by a leader that transfers its leadership.
-    TriggerElection,
     /// A query for connections or limits, sent on behalf of an operator.
     AdminQuery,
     /// A wait until the node knows an operator's change.
@@ -66,11 +64,6 @@ pub(crate) trait Transport: Debug + Send + Sync + 'static {
     /// The highest ledger level that peers of this cluster have reported.
     fn level(&self) -> Level {
         Level::FIRST
-    }
-
-    /// The newest level of a peer's release, if the peer has ever answered.
-    fn newest_level_of(&self, _node: NodeId) -> Option<Level> {
-        None
     }
 
     /// What the wall clock of a peer shows now, if it has answered lately.

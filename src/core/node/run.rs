@@ -219,6 +219,7 @@ impl Run {
         let cold_start_hold = config.effective_cold_start_hold();
         let allowed = may_own.subscribe();
         self.join(config, may_own).await?;
+        consensus::until_level_is_served(&consensus, &self.submitter).await?;
         let is_opened = self.continuity.is_active().then(|| self.open_and_keep_ledger());
         let ownership = Ownership { may_own: allowed, cold_start_hold, is_opened };
         let ledger = consensus.ledger().clone();
@@ -282,8 +283,7 @@ impl Run {
             let consensus = Arc::clone(&consensus);
             Drain::new(peers, consensus, submitter.clone(), proposer.clone(), owners.clone())
         });
-        let level = submitter.cluster_level().clone();
-        let route = Route { owners: owners.clone(), ring: rings, sessions, proposer, level };
+        let route = Route { owners: owners.clone(), ring: rings, sessions, proposer };
         self.tasks.spawn(route.clone().send_pending_adjustments(clock));
         Ok(Serving {
             route,
@@ -330,7 +330,8 @@ impl Run {
             tasks.spawn(consensus.count_downtime(path, self.member).await);
         }
         let submitter = submitter.clone();
-        let level = consensus.ledger().level();
+        // The committer raises the level as far as that.
+        let level = consensus.ledger().level().max(Level::OLDEST_SERVED);
         // No other node can be too old for the new level. If consensus ends, so does the run.
         tasks.spawn(async move {
             drop(consensus::raise_level(&submitter, level, Level::newest()).await);

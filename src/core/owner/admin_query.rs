@@ -21,7 +21,7 @@ use crate::consensus::state_machine::LedgerReader;
 use crate::consensus::timeline::Timeline;
 use crate::engine::accounting::allocation::ResourceSettings;
 use crate::engine::accounting::ledger::{
-    ColdStart, ExportPage, ExportRequest, FilesStatus, Fingerprint, Level, Reach,
+    ColdStart, ExportPage, ExportRequest, FilesStatus, Fingerprint, Reach,
 };
 use crate::engine::accounting::limiter::Limiter;
 use crate::engine::base::format::Since;
@@ -30,7 +30,6 @@ use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::pattern::LimitPattern;
 use crate::engine::model::rate::Limits;
 use crate::engine::scheduling::shard::{ConnectionReport, HolderReport, QueuePage, QueueReport};
-use crate::engine::scheduling::throttle::CauseDetails;
 
 /// A query that each node answers for itself.
 ///
@@ -245,12 +244,6 @@ impl AdminResponder {
         IdleConnections { reports: keys.into_iter().filter_map(report_on).collect(), is_complete }
     }
 
-    /// Whether the query may come from a node of a previous release, which cannot decode the fields
-    /// of format 16.
-    fn may_have_older_peers(&self) -> bool {
-        self.ledger.level() < Level::of_holders()
-    }
-
     /// Returns the state of a connection. A connection that is not in memory may still be in the
     /// ledger, for example while paused.
     async fn inspect(&self, key: ConnectionKey) -> Option<ConnectionReport> {
@@ -281,39 +274,18 @@ impl AdminResponder {
     /// The state of a connection if it is in memory. The outer `None` means that its owner did not
     /// reply.
     async fn loaded_report(&self, key: &ConnectionKey) -> Option<Option<ConnectionReport>> {
-        let mut report = self.ask_owner(key, |reply| Message::Inspect(key.clone(), reply)).await?;
-        if let Some(report) =
-            report.as_mut().filter(|_| self.ledger.level() < Level::of_remainders())
-        {
-            report.clients.ignored_readings.clear();
-        }
-        Some(report)
+        self.ask_owner(key, |reply| Message::Inspect(key.clone(), reply)).await
     }
 
     /// A page of a connection's queue. `None` if its owner did not reply.
     async fn queue(&self, key: ConnectionKey, page: QueuePage) -> Option<QueueReport> {
         let loaded =
             self.ask_owner(&key, |reply| Message::ListQueue(key.clone(), page, reply)).await?;
-        let mut report = loaded.unwrap_or_else(|| {
+        let report = loaded.unwrap_or_else(|| {
             let (now, _) = self.ledger.newest_stamp();
             let limiter = self.resting_limiter(&key, now);
             QueueReport::resting(&limiter.unwrap_or_default(), now, self.ledger.cold_start())
         });
-        if self.may_have_older_peers() {
-            for waiter in &mut report.waiters {
-                waiter.estimated_wait = None;
-            }
-        }
-        if self.ledger.level() < Level::of_remainders() {
-            for waiter in &mut report.waiters {
-                waiter.cause.count_in_force = None;
-            }
-        }
-        if self.ledger.level() < Level::of_call_reports() {
-            for waiter in &mut report.waiters {
-                waiter.cause.details = CauseDetails::default();
-            }
-        }
         Some(report)
     }
 
@@ -352,11 +324,8 @@ impl AdminResponder {
         let ends_at = self.ledger.cold_start().map(ColdStart::ends_at).unwrap_or_default();
         let cold_start_left = ends_at.saturating_since(stamp + now.saturating_since(applied_at));
         let events = self.timeline.events();
-        let (exits, lacks_idle) = if self.may_have_older_peers() {
-            (Vec::new(), false)
-        } else {
-            (self.exits(), !idle.is_complete)
-        };
+        let exits = self.exits();
+        let lacks_idle = !idle.is_complete;
         Survey { totals, listed, activity, events, cold_start_left, exits, lacks_idle }
     }
 

@@ -58,16 +58,13 @@ impl Admission {
         }
     }
 
-    /// Like [`Admission::admit`], but always admits adjustments of holds and reports of calls. A
-    /// backlog must not make the running calls lose their concurrency slots or their guard margins.
+    /// Like [`Admission::admit`], but always admits adjustments of holds. A backlog must not make
+    /// the running calls lose their concurrency slots.
     pub(crate) fn admit_adjustments(
         &self,
         adjustments: &[(ConnectionKey, Adjustment)],
     ) -> Result<AdmissionGuard, usize> {
-        let is_exempt = |adjustment: &Adjustment| {
-            adjustment.is_of_hold() || matches!(adjustment, Adjustment::Report(_))
-        };
-        if !adjustments.iter().any(|(_, adjustment)| is_exempt(adjustment)) {
+        if !adjustments.iter().any(|(_, adjustment)| adjustment.is_of_hold()) {
             return self.admit();
         }
         self.in_flight.count.fetch_add(1, Ordering::AcqRel);

@@ -28,14 +28,11 @@ use crate::config::NodeConfig;
 use crate::consensus::proposer::{Inbox, Proposer};
 use crate::consensus::state_machine::LedgerReader;
 use crate::engine;
-use crate::engine::accounting::ledger::{
-    Action, AdjustmentOutcome, Demand, Level, Policies, Proposal, ScopeSlots,
-};
+use crate::engine::accounting::ledger::{AdjustmentOutcome, Policies};
 use crate::engine::accounting::limiter::Limiter;
 use crate::engine::base::time::{LedgerTime, Timestamp};
 use crate::engine::model::grant::{OwnerGeneration, Sequence, ShardId};
 use crate::engine::model::key::ConnectionKey;
-use crate::engine::model::rate::{Limits, Niceness};
 use crate::engine::model::ring::Ring;
 use crate::engine::scheduling::shard::{Effect, MemoryBounds, NodeView, ShardConfig, StartedCall};
 use crate::engine::scheduling::throttle::{LONG_URGENT_WAIT, LedgerClock, ThrottleConfig};
@@ -85,73 +82,6 @@ pub(super) struct ShardArguments {
     pub numbers: Arc<AtomicU64>,
     /// Whether the shard replaces a crashed shard, whose waiters may return.
     pub is_respawn: bool,
-}
-
-impl ShardContext {
-    /// Removes the issuer from `limits` while the cluster's level is too low, because a replica of
-    /// a previous release could not decode a demand with an issuer.
-    fn fit_to_level(&self, limits: &mut Limits) {
-        if limits.issuer().is_some() && self.ledger.level() < Level::of_issuers() {
-            *limits = limits.issued_by(None);
-        }
-    }
-
-    /// Replaces the limits in each demand by the operator's limits, if there are any. A leader of a
-    /// previous release opens the periods of only the quotas that a demand names.
-    fn state_operators_limits(&self, Proposal { key, action, .. }: &mut Proposal) {
-        let (demand, scopes) = match action {
-            Action::Slots { demand, .. } => (demand, &mut [][..]),
-            Action::Scoped(slots) => (&mut slots.demand, slots.scopes.as_mut_slice()),
-            Action::Adjust(_) | Action::Lease(_) => return,
-        };
-        let policies = self.policies();
-        let replace = |key: &ConnectionKey, limits: &mut Limits| {
-            if let Some((_, effective)) = policies.effective_limits(key) {
-                limits.clone_from(effective);
-            }
-        };
-        if let Some(demand) = demand {
-            replace(key, &mut demand.limits);
-        }
-        for ScopeSlots { name, demand, .. } in scopes {
-            if let Some((limits, _)) = demand {
-                replace(&key.with_scope(name), limits);
-            }
-        }
-    }
-
-    /// Removes the parts of a proposal that a previous release could not decode, such as headroom
-    /// and the reports of single calls. Until the cluster's level is raised, only the owner applies
-    /// these parts.
-    fn fit_proposal_to_level(&self, proposal: &mut Proposal) {
-        let level = self.ledger.level();
-        if level < Level::of_call_reports() {
-            proposal.action.report_whole_charges();
-        }
-        if level < Level::of_delayed_calls() {
-            proposal.action.remove_delayed_calls();
-        }
-        if level < Level::of_remainders() {
-            proposal.action.fit_budgets_to_level_10();
-        }
-        if level < Level::of_progress() {
-            self.state_operators_limits(proposal);
-        }
-        let Action::Slots { starts, demand, .. } = &mut proposal.action else { return };
-        let has_headroom =
-            |demand: &Demand| demand.class > Niceness::URGENT || demand.limits.have_headroom();
-        let is_new = starts.iter().any(|start| start.returned.is_some())
-            || demand.as_ref().is_some_and(has_headroom);
-        if is_new && level < Level::of_headroom() {
-            for start in starts.iter_mut() {
-                start.returned = None;
-            }
-            if let Some(demand) = demand {
-                demand.limits = demand.limits.without_headroom();
-                demand.class = Niceness::URGENT;
-            }
-        }
-    }
 }
 
 impl NodeView for ShardContext {
@@ -293,13 +223,11 @@ impl Actor for ShardActor {
         }
         match message {
             Message::CallsStarted => {}
-            Message::Acquire(key, mut acquire) => {
-                shared.fit_to_level(&mut acquire.terms.limits);
+            Message::Acquire(key, acquire) => {
                 engine.acquire(now, &key, acquire, &**shared);
             }
             Message::Cancel(key, request, _admission_guard) => engine.cancel(now, &key, request),
-            Message::Requeue(key, grant, mut acquire) => {
-                shared.fit_to_level(&mut acquire.terms.limits);
+            Message::Requeue(key, grant, acquire) => {
                 engine.requeue(now, &key, &grant, acquire, &**shared)
             }
             Message::GiveBack(key, request, grant, scoping) => {
@@ -394,8 +322,7 @@ impl ShardState {
         let shard = self.engine.id().index;
         for effect in self.engine.take_effects() {
             match effect {
-                Effect::Propose(mut proposal) => {
-                    self.shared.fit_proposal_to_level(&mut proposal);
+                Effect::Propose(proposal) => {
                     self.proposing += 1;
                     self.shared.proposer.propose(proposal, now, &self.inbox)
                 }

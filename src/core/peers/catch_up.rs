@@ -119,7 +119,7 @@ impl CatchUp {
         v1::CatchUpResponse { last_log_index }
     }
 
-    /// `None` if the node does not answer, or is of a former release.
+    /// `None` if the node does not answer.
     async fn call_to_catch_up(
         &self,
         node: NodeId,

@@ -9,12 +9,8 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use prost::Message as _;
-use tonic::Code;
-
 use super::Parts;
-use super::greeting::Greeter;
-use super::link::{Link, PingResult};
+use super::link::PingResult;
 use super::parts::links::Links;
 use super::parts::own_node::OwnNode;
 use crate::clock;
@@ -24,10 +20,9 @@ use crate::opaque::OpaqueArc;
 use crate::stop_reason::StopReason;
 use crate::wire::v1;
 
-/// The formats of the two releases that state none. Only the newer release answers a ping in a
-/// call.
-const OLDER_UNSTATED: Format = Format::new(3);
-const NEWER_UNSTATED: Format = Format::new(8);
+/// The release and the formats of a node that states none.
+const UNSTATED_RELEASE: &str = "0.1.0";
+const UNSTATED_FORMATS: RangeInclusive<Format> = Format::new(3)..=Format::new(8);
 
 /// How often this node checks whether its release still knows the level of the cluster's ledger.
 const LEVEL_CHECK_INTERVAL: Duration = Duration::from_millis(500);
@@ -36,28 +31,23 @@ const LEVEL_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Incompatible {
     release: String,
-    formats: RangeInclusive<Format>,
+    /// Otherwise this node is too old.
+    is_too_old: bool,
 }
 
 impl fmt::Display for Incompatible {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let release = &self.release;
-        let oldest = self.formats.start();
-        let newest = self.formats.end();
-        write!(f, "that node runs release {release} and speaks ")?;
-        if oldest == newest {
-            write!(f, "format {newest}")?;
-        } else {
-            write!(f, "formats {oldest} to {newest}")?;
+        write!(f, "that node runs release {release}, which forms no cluster with {RELEASE}: ")?;
+        if !self.is_too_old {
+            return f.write_str("upgrade this node");
         }
-        let own_oldest = Format::OLDEST;
-        let own_newest = Format::NEWEST;
-        write!(f, "; this node runs {RELEASE} and speaks formats {own_oldest} to {own_newest}: ")?;
-        f.write_str(if *newest < own_oldest {
-            "stop all nodes, upgrade them, and start them again"
-        } else {
-            "upgrade this node"
-        })
+        let oldest = Format::OLDEST_WRITTEN.first_release().unwrap_or(RELEASE);
+        write!(
+            f,
+            "upgrade all nodes to {oldest} first, or stop all nodes and start {RELEASE} on their \
+             data directories or their checkpoint"
+        )
     }
 }
 
@@ -103,49 +93,30 @@ impl Compatibility {
     }
 }
 
-/// Checks the formats of the node that has answered a ping at `link`.
+/// Checks the formats in the answer to a ping, and returns the release of the node.
 ///
 /// # Errors
-/// Why the formats of a node that states none could not be found out.
-pub(super) async fn incompatibility(
-    greeter: &Greeter,
-    link: &Link,
-    response: &v1::GreetResponse,
-) -> Result<Option<Incompatible>, String> {
-    if let Some(formats) = &response.formats {
-        return Ok(check_stated(formats));
-    }
-    let run = response.sender.as_ref().map(|sender| sender.run);
-    if link.observed(|peer| Some(peer.incarnation.run.get()) == run) {
-        return Ok(None);
-    }
-    let kind = v1::CallKind::Greet.into();
-    let body = greeter.greeting().encode_to_vec();
-    let format = match link.client().call(v1::CallRequest { sender: None, kind, body }).await {
-        Ok(_) => NEWER_UNSTATED,
-        Err(status) if status.code() == Code::InvalidArgument => OLDER_UNSTATED,
-        Err(status) => return Err(status.message().to_owned()),
+/// If the node has no format in common with this one.
+pub(super) fn check(stated: Option<&v1::Formats>) -> Result<&str, Incompatible> {
+    let format = |number: u32| Format::new(u8::try_from(number).unwrap_or(u8::MAX));
+    let (release, formats) = match stated {
+        Some(stated) => (stated.release.as_str(), format(stated.oldest)..=format(stated.newest)),
+        None => (UNSTATED_RELEASE, UNSTATED_FORMATS),
     };
-    Ok(check(format.first_release().unwrap_or_default(), format..=format))
+    let is_too_old = *formats.end() < Format::OLDEST_WRITTEN;
+    if is_too_old || *formats.start() > Format::NEWEST {
+        // The text comes from another process and goes into the log.
+        let release = release.escape_debug().take(64).collect();
+        return Err(Incompatible { release, is_too_old });
+    }
+    Ok(release)
 }
 
 /// The release and the formats that this node reports.
 pub(super) fn own_formats() -> v1::Formats {
-    let oldest = Format::OLDEST.get().into();
+    let oldest = Format::OLDEST_WRITTEN.get().into();
     let newest = Format::NEWEST.get().into();
     v1::Formats { release: RELEASE.to_owned(), oldest, newest }
-}
-
-fn check_stated(v1::Formats { release, oldest, newest }: &v1::Formats) -> Option<Incompatible> {
-    let format = |number: &u32| Format::new(u8::try_from(*number).unwrap_or(u8::MAX));
-    check(release, format(oldest)..=format(newest))
-}
-
-fn check(release: &str, formats: RangeInclusive<Format>) -> Option<Incompatible> {
-    let overlap = *formats.start() <= Format::NEWEST && *formats.end() >= Format::OLDEST;
-    // The text comes from another process and goes into the log.
-    let release = || release.escape_debug().take(64).collect();
-    (!overlap).then(|| Incompatible { release: release(), formats })
 }
 
 #[cfg(test)]
@@ -154,18 +125,23 @@ mod tests {
 
     #[test]
     fn nodes_need_one_format_in_common() {
-        let oldest = u32::from(Format::OLDEST.get());
+        let oldest = u32::from(Format::OLDEST_WRITTEN.get());
         let newest = u32::from(Format::NEWEST.get());
+        let two_ways = format!(
+            "upgrade all nodes to 0.5.0 first, or stop all nodes and start {RELEASE} on their data \
+             directories or their checkpoint"
+        );
+        assert!(check(None).unwrap_err().to_string().ends_with(&two_ways));
         for (formats, remedy) in [
             ((oldest, newest), None),
             ((1, oldest), None),
             ((newest, newest + 5), None),
-            ((1, oldest - 1), Some("stop all nodes, upgrade them, and start them again")),
+            ((1, oldest - 1), Some(two_ways.as_str())),
             ((newest + 1, 1000), Some("upgrade this node")),
         ] {
             let release = "7.7.7".to_owned();
             let (oldest, newest) = formats;
-            let found = check_stated(&v1::Formats { release, oldest, newest });
+            let found = check(Some(&v1::Formats { release, oldest, newest })).err();
             let message = found.as_ref().map(ToString::to_string);
             assert_eq!(message.as_deref().and_then(|text| text.rsplit(": ").next()), remedy);
             assert!(message.is_none_or(|text| text.contains("7.7.7") && text.contains(RELEASE)));

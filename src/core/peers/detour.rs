@@ -27,15 +27,11 @@ use super::parts::own_node::OwnNode;
 use super::parts::own_status::OwnStatus;
 use super::session_runner::SessionRunner;
 use super::{Parts, RouterSession};
-use crate::engine::base::format::Format;
 use crate::engine::cluster::membership::{PING_INTERVAL_REPLICA, Role};
 use crate::engine::model::grant::NodeId;
 use crate::engine::model::ring::Ring;
 use crate::opaque::OpaqueArc;
 use crate::{clock, events};
-
-/// The first format whose releases forward messages.
-const FORWARDING_FORMAT: Format = Format::new(19);
 
 /// How long it takes at most to notice that an owner has fallen silent, or that a detour has
 /// failed.
@@ -85,7 +81,6 @@ impl DetourFinder {
         let cluster = Some(self.own.cluster());
         let can_forward = |peer: &PeerObservation| {
             peer.cluster == cluster
-                && peer.status.newest_level.format() >= FORWARDING_FORMAT
                 && self.status.role_of(peer.incarnation.node) != Role::Observer
                 && peer.status.vitals.as_ref().is_some_and(|own| !own.unreachable.contains(&node))
         };

@@ -133,20 +133,15 @@ impl Pinger {
         let pinged_at = self.own.now();
         let response = within_timeout(self.greet(link, pinged_at)).await?;
         let round_trip = self.own.now().saturating_since(pinged_at);
-        match within_timeout(compatibility::incompatibility(&self.greeter, link, &response)).await?
-        {
-            Some(incompatible) => Err(PingError::Incompatible(incompatible)),
-            None => {
-                link.history.record_release(response.formats.as_ref());
-                let answer = self.parse_answer(link, &response, pinged_at);
-                let recorded = self.record_response(link, response, round_trip);
-                // A node that was bound to another cluster while it answered is refused only here.
-                if let Some(answer) = answer.filter(|_| link.duplicate().is_none()) {
-                    link.record_answer(answer);
-                }
-                recorded
-            }
+        let release = compatibility::check(response.formats.as_ref());
+        link.history.record_release(release.map_err(PingError::Incompatible)?);
+        let answer = self.parse_answer(link, &response, pinged_at);
+        let recorded = self.record_response(link, response, round_trip);
+        // A node that was bound to another cluster while it answered is refused only here.
+        if let Some(answer) = answer.filter(|_| link.duplicate().is_none()) {
+            link.record_answer(answer);
         }
+        recorded
     }
 
     /// Waits until the next ping is due, and returns the interval of pings.
@@ -315,18 +310,17 @@ async fn within_timeout<T>(call: impl Future<Output = Result<T, String>>) -> Res
     answer.unwrap_or_else(|timed_out| Err(timed_out.to_string())).map_err(PingError::NoAnswer)
 }
 
-/// `trouble` is a deprecated name, for queries that were written against release 0.1.0.
 fn log_error(link: &Link, error: &PingError) {
     let address = link.address();
     match error {
         PingError::Duplicate(_) => {
-            events::error!(%address, %error, trouble = %error, "two processes use one node id");
+            events::error!(%address, %error, "two processes use one node id");
         }
         PingError::Incompatible(_) => {
             events::error!(%address, %error, "a peer runs an incompatible release");
         }
         PingError::NoAnswer(_) | PingError::Rejected(_) => {
-            events::warn!(%address, %error, trouble = %error, "a ping failed; retrying");
+            events::warn!(%address, %error, "a ping failed; retrying");
         }
     }
 }

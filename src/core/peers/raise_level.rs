@@ -1,7 +1,9 @@
-//! Raises the ledger's level when no node of a former release is left, while this node leads.
+//! Raises the ledger's level when no node of an older release is left, while this node leads.
 //!
-//! Promises: the level stays while a replica is silent, and while any node of a former release
+//! Promises: the level stays while a replica is silent, and while any node of an older release
 //! answers. Until the level is raised, every node can be rolled back.
+//!
+//! The committer, not this module, raises a level below [`Level::OLDEST_SERVED`].
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,9 +18,9 @@ use crate::engine::cluster::membership::Replicas;
 use crate::events;
 use crate::opaque::OpaqueArc;
 
-/// For how long after its last answer a node of a former release keeps the level. It may be
+/// For how long after its last answer a node of an older release keeps the level. It may be
 /// restarting, or too busy to answer a ping.
-const FORMER_RELEASE_GRACE: Duration = Duration::from_secs(10);
+const OLDER_RELEASE_GRACE: Duration = Duration::from_secs(10);
 
 /// Ends an upgrade. The loop that repairs the replicas calls it when there is nothing to repair.
 #[derive(Debug)]
@@ -34,12 +36,12 @@ impl LevelRaiser {
 
     /// Raises the level to the newest one that all nodes know.
     pub(super) async fn raise_level(&self, submitter: &Submitter, replicas: &Replicas) {
-        let level = submitter.level();
+        let level = submitter.level().max(Level::OLDEST_SERVED);
         // A restart forgets the answers of nodes without a log, and the node may lead again
         // immediately.
         let now = self.own.now();
         let has_forgotten =
-            self.own.restarted_at().is_some_and(|at| now < at + FORMER_RELEASE_GRACE);
+            self.own.restarted_at().is_some_and(|at| now < at + OLDER_RELEASE_GRACE);
         if level == Level::newest() || has_forgotten {
             return;
         }
@@ -65,7 +67,7 @@ impl LevelRaiser {
             .links
             .observations()
             .filter(|peer| peer.cluster.is_none_or(|other| other == cluster))
-            .filter(|peer| now.saturating_since(peer.at) < FORMER_RELEASE_GRACE)
+            .filter(|peer| now.saturating_since(peer.at) < OLDER_RELEASE_GRACE)
             .map(|peer| peer.status.newest_level);
         (is_tried && replicas.all().all(is_reachable))
             .then(|| levels.fold(Level::newest(), Level::min))

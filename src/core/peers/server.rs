@@ -196,11 +196,6 @@ impl PeerServer {
                 self.verifier.verify_sender(request.sender.as_ref())?;
                 Ok(formation::answer(&consensus, &request.body).await?)
             }
-            v1::CallKind::TriggerElection => {
-                self.verifier.verify_member(request.sender.as_ref())?;
-                consensus.trigger_election().await;
-                Ok(Vec::new())
-            }
             v1::CallKind::AdminQuery => {
                 self.verifier.verify_member(request.sender.as_ref())?;
                 let local = self.local()?;
@@ -279,7 +274,7 @@ impl PeerService for PeerServer {
         let v1::FollowRequest { sender, newest_level } = request.into_inner();
         let follower = self.verifier.verify_member(sender.as_ref())?.incarnation.node;
         let OpenLog { consensus, .. } = self.log()?;
-        // With the ring, a node of a former release would serve until it notices the level.
+        // With the ring, a node that does not know the level would serve until it notices that.
         let level = consensus.ledger().level();
         let known = Level::new(newest_level);
         if level > known {

@@ -119,6 +119,7 @@ impl StatusLoop {
 #[cfg(test)]
 mod tests {
     use std::num::NonZeroU64;
+    use std::sync::atomic::{AtomicU32, Ordering};
 
     use futures_util::FutureExt as _;
 
@@ -128,18 +129,17 @@ mod tests {
     use crate::consensus;
     use crate::consensus::exits::Exits;
     use crate::consensus::transport::{CallFuture, CallKind, NoTransport, Transport};
-    use crate::engine::accounting::ledger::Level;
     use crate::engine::cluster::founding::Founding;
     use crate::engine::model::grant::{ClusterId, Incarnation, NodeId};
     use crate::peers::Peers;
 
     const OWN: NodeId = NodeId::new(1);
 
-    /// Peers that never answer. Their release has no pre-vote, so each campaign raises the term.
-    #[derive(Debug)]
-    struct OldPeers;
+    /// Peers that never answer, and count the requests for their votes.
+    #[derive(Debug, Default)]
+    struct SilentPeers(AtomicU32);
 
-    impl Transport for OldPeers {
+    impl Transport for SilentPeers {
         fn call(
             &self,
             to: NodeId,
@@ -147,23 +147,23 @@ mod tests {
             body: Vec<u8>,
             within: Duration,
         ) -> CallFuture<'_> {
+            self.0.fetch_add(1, Ordering::Relaxed);
             NoTransport.call(to, kind, body, within)
-        }
-
-        fn newest_level_of(&self, _: NodeId) -> Option<Level> {
-            Some(Level::FIRST)
         }
     }
 
     /// A node that has founded a cluster of these voters.
-    async fn founded(voters: BTreeSet<NodeId>) -> (Peers, Arc<Consensus>) {
+    async fn founded(
+        voters: BTreeSet<NodeId>,
+        others: Arc<SilentPeers>,
+    ) -> (Peers, Arc<Consensus>) {
         let clock = Clock::start();
         let opened = consensus::open(&Storage::Memory, Some(OWN), clock).await.unwrap();
         let run = Incarnation { node: OWN, run: NonZeroU64::MIN };
         let identity = Arc::clone(opened.identity());
         let address = "127.0.0.1:1".to_owned();
         let peers = Peers::new(run, identity, clock, address, None, Exits::new(clock));
-        let consensus = Consensus::start(opened, Arc::new(OldPeers), clock).await.unwrap();
+        let consensus = Consensus::start(opened, others, clock).await.unwrap();
         consensus.found(&Founding { cluster: ClusterId(7), voters }).await.unwrap();
         (peers, Arc::new(consensus))
     }
@@ -178,7 +178,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_node_that_hands_over_may_own_nothing_from_then_on() {
-        let (peers, consensus) = founded(BTreeSet::from([OWN])).await;
+        let (peers, consensus) = founded(BTreeSet::from([OWN]), Arc::default()).await;
         let (sender, mut may_own) = watch::channel(false);
         let mut status_loop = Box::pin(status_loop(&peers, &consensus, &sender).run());
         tokio::select! {
@@ -195,7 +195,8 @@ mod tests {
     #[cfg(feature = "server")]
     #[tokio::test]
     async fn a_node_that_never_had_a_majority_becomes_isolated() {
-        let (peers, consensus) = founded(BTreeSet::from([OWN, NodeId::new(2)])).await;
+        let (peers, consensus) =
+            founded(BTreeSet::from([OWN, NodeId::new(2)]), Arc::default()).await;
         let may_own = watch::Sender::new(false);
         let mut status_loop = Box::pin(status_loop(&peers, &consensus, &may_own).run());
         (&mut status_loop).now_or_never();
@@ -213,13 +214,15 @@ mod tests {
     #[tokio::test]
     async fn uncommitted_replicas_hold_elections_but_are_not_reported() {
         // The other voter does not run, so nothing is ever committed.
-        let (peers, consensus) = founded(BTreeSet::from([OWN, NodeId::new(2)])).await;
+        let others = Arc::<SilentPeers>::default();
+        let (peers, consensus) =
+            founded(BTreeSet::from([OWN, NodeId::new(2)]), Arc::clone(&others)).await;
         let (known, is_applied) = consensus.known_replicas().unwrap();
         assert_eq!((known.replicas.role(OWN), is_applied), (Role::Voter, false));
         consensus.allow_elections(false);
         let may_own = watch::Sender::new(false);
         let starts_elections = async {
-            while consensus.raft_status().term < 3 {
+            while others.0.load(Ordering::Relaxed) < 3 {
                 clock::sleep(STATUS_INTERVAL).await;
             }
         };

@@ -80,7 +80,6 @@ impl Transport for PeerTransport {
                 CallKind::Raft => v1::CallKind::Raft,
                 CallKind::Commit => v1::CallKind::Commit,
                 CallKind::Founding => v1::CallKind::Found,
-                CallKind::TriggerElection => v1::CallKind::TriggerElection,
                 CallKind::AdminQuery => v1::CallKind::AdminQuery,
                 CallKind::CatchUp => v1::CallKind::CatchUp,
                 CallKind::Examine => v1::CallKind::Examine,
@@ -127,10 +126,6 @@ impl Transport for PeerTransport {
         let cluster = Some(self.own.cluster());
         let members = self.links.observations().filter(|peer| peer.cluster == cluster);
         members.map(|peer| peer.status.level).max().unwrap_or_default()
-    }
-
-    fn newest_level_of(&self, node: NodeId) -> Option<Level> {
-        Some(self.links.link_to(node)?.observation()?.status.newest_level)
     }
 
     fn wall_clock(&self, node: NodeId) -> Option<Reading> {

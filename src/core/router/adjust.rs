@@ -4,17 +4,15 @@
 //! Promises: the router repeats an adjustment until the ledger has answered, and the ledger applies
 //! the adjustment only once.
 
-use std::slice;
 use std::sync::Arc;
 
 use futures_util::StreamExt as _;
-use futures_util::future::try_join_all;
 use futures_util::stream::FuturesUnordered;
 
 use super::pending_acquire::Owner;
 use super::{Route, RouteError, Router};
 use crate::clock::Clock;
-use crate::engine::accounting::ledger::{Adjustment, AdjustmentOutcome, Level};
+use crate::engine::accounting::ledger::{Adjustment, AdjustmentOutcome};
 use crate::engine::model::key::ConnectionKey;
 use crate::owner::{self, Admission, AdmissionGuard, OwnerReply};
 use crate::stop_reason::StopReason;
@@ -57,15 +55,7 @@ impl Router {
         &self,
         adjustments: &[(ConnectionKey, Adjustment)],
     ) -> Result<Vec<AdjustmentOutcome>, RouteError> {
-        let Some((key, _)) = adjustments.first() else { return Ok(Vec::new()) };
         let admission_guard = admit(&self.admission, adjustments)?;
-        let needs = adjustments.iter().filter_map(|(key, adjustment)| {
-            let of_scope = key.scope().map(|_| Level::of_scopes());
-            adjustment.is_of_hold().then(Level::of_limit_kinds).or(of_scope)
-        });
-        if let Some(needed) = needs.max().filter(|needed| !self.has_level(*needed)) {
-            Box::pin(self.require_level(key, needed)).await?;
-        }
         let mut route = self.route();
         loop {
             match route.adjust(self.clock, adjustments, &admission_guard).await {
@@ -112,23 +102,9 @@ impl Route {
         }
     }
 
-    /// Commits adjustments through this route. Fails with `None` if the route has ended.
-    async fn adjust(
-        &self,
-        clock: Clock,
-        adjustments: &[(ConnectionKey, Adjustment)],
-        admission_guard: &Arc<AdmissionGuard>,
-    ) -> Result<Vec<AdjustmentOutcome>, Option<RouteError>> {
-        let mut outcomes = self.send_to_owner(clock, adjustments, admission_guard).await?;
-        // An owner of a previous release applies only the first adjustment of a message.
-        let rest = adjustments.iter().skip(outcomes.len());
-        let rest = rest.map(|one| self.send_to_owner(clock, slice::from_ref(one), admission_guard));
-        outcomes.extend(try_join_all(rest).await?.into_iter().flatten());
-        Ok(outcomes)
-    }
-
     /// Sends one message with the adjustments, and repeats the message until an owner answers.
-    async fn send_to_owner(
+    /// Fails with `None` if the route has ended.
+    async fn adjust(
         &self,
         clock: Clock,
         adjustments: &[(ConnectionKey, Adjustment)],

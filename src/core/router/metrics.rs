@@ -61,7 +61,6 @@ impl RouterMetrics {
             | Refusal::QueueFull { .. }
             | Refusal::TooManyLimits { .. }
             | Refusal::LimitsDiffer { .. }
-            | Refusal::ScopeOrder { .. }
             | Refusal::RequestIdReused
             | Refusal::TicketOverdue
             | Refusal::Superseded
@@ -88,11 +87,9 @@ impl RequestGuard<'_> {
                 &metrics.granted
             }
             Err(RouteError::Refused(refusal)) => metrics.refusal_counter(refusal),
-            Err(
-                RouteError::TooManyKeys { .. }
-                | RouteError::TooManyInFlight { .. }
-                | RouteError::UpgradeNeeded(_),
-            ) => &metrics.refused,
+            Err(RouteError::TooManyKeys { .. } | RouteError::TooManyInFlight { .. }) => {
+                &metrics.refused
+            }
             Err(RouteError::OwnerUnreachable { .. } | RouteError::Stopped { .. }) => {
                 &metrics.unavailable
             }

@@ -43,7 +43,6 @@
 
 mod adjust;
 mod explain;
-mod level;
 mod metrics;
 mod observe;
 mod pending_acquire;
@@ -240,9 +239,6 @@ impl Router {
 
     fn timeout_error(&self, request: &AcquireRequest, began_at: Timestamp) -> RouteError {
         let waited = self.clock.now().saturating_since(began_at);
-        if let Some(needed) = self.missing_level(request, waited) {
-            return RouteError::UpgradeNeeded(needed);
-        }
         match request.patience {
             Patience::Deadline(_) => RouteError::Refused(Refusal::Deadline { waited }),
             Patience::Endless | Patience::MaxWait(_) | Patience::Defer(_) | Patience::Never => {
@@ -261,10 +257,6 @@ impl Router {
     ) -> impl Future<Output = Result<RoutedGrant, RouteError>> + Send + 'a {
         async move {
             let mut admission_guard = self.admit()?;
-            if let Some(needed) = level::needed_by(request).filter(|level| !self.has_level(*level))
-            {
-                Box::pin(self.require_level(&request.key, needed)).await?;
-            }
             let mut route = self.route();
             let mut target = Target::Owner(match route.reachable_owner(&request.key) {
                 Some(owner) => owner,

@@ -6,7 +6,6 @@ use tokio::sync::watch;
 
 use super::Router;
 use super::pending_acquire::{Owner, OwnerRef, Unanswered};
-use crate::consensus::cluster_level::ClusterLevel;
 use crate::consensus::proposer::Proposer;
 use crate::engine::model::grant::{Epoch, ShardId};
 use crate::engine::model::key::ConnectionKey;
@@ -23,7 +22,6 @@ pub(crate) struct Route {
     pub ring: watch::Receiver<Arc<Ring>>,
     pub sessions: PeerSessions,
     pub proposer: Proposer,
-    pub level: ClusterLevel,
 }
 
 impl Route {

@@ -5,7 +5,6 @@ use std::time::Duration;
 use thiserror::Error;
 
 use super::AcquireRequest;
-use crate::engine::accounting::ledger::UpgradeNeeded;
 use crate::engine::model::scope::Scoping;
 use crate::engine::scheduling::throttle::Refusal;
 use crate::stop_reason::StopReason;
@@ -40,9 +39,6 @@ pub enum RouteError {
         /// Why the node has stopped.
         reason: StopReason,
     },
-    /// The request needs a feature that a previous release in the cluster lacks.
-    #[error(transparent)]
-    UpgradeNeeded(UpgradeNeeded),
 }
 
 impl RouteError {

@@ -5,12 +5,11 @@
 //! `metrics` facade. That is the recorder of the program which embeds the node, or of `turnstile
 //! node`. Without a recorder, nothing is recorded.
 //!
-//! Promises: every metric that is not deprecated is in the table. No label contains a connection,
-//! caller or node, and the number of platforms is capped, so the number of series is bounded.
+//! Promises: every metric is in the table. No label contains a connection, caller or node, and the
+//! number of platforms is capped, so the number of series is bounded.
 //! Must not: install a recorder. That is up to the program, not to a library.
 
 mod by_band;
-mod deprecated;
 #[doc(hidden)]
 mod gateway;
 mod platforms;
@@ -287,7 +286,7 @@ const METADATA: Metadata<'static> = Metadata::new("turnstile", Level::INFO, Some
 /// Registers every metric and each of its series with this process's recorder, so that the first
 /// scrape lists all of them.
 pub(crate) fn register() {
-    for metric in METRICS.iter().copied().chain(deprecated::all()) {
+    for metric in METRICS.iter().copied() {
         let Metric { name, kind, label, description, unit } = metric;
         metrics::with_recorder(|recorder| match kind {
             MetricKind::Counter => {
@@ -331,8 +330,7 @@ impl Metric {
     #[doc(hidden)]
     pub fn counter(&self) -> Counter {
         let key = self.key(None);
-        let handle = metrics::with_recorder(|recorder| recorder.register_counter(&key, &METADATA));
-        deprecated::with_former_counter(self, handle)
+        metrics::with_recorder(|recorder| recorder.register_counter(&key, &METADATA))
     }
 
     /// Registers a counter for one value of its label.
@@ -347,8 +345,7 @@ impl Metric {
     #[doc(hidden)]
     pub fn gauge(&self) -> Gauge {
         let key = self.key(None);
-        let handle = metrics::with_recorder(|recorder| recorder.register_gauge(&key, &METADATA));
-        deprecated::with_former_gauge(self, handle)
+        metrics::with_recorder(|recorder| recorder.register_gauge(&key, &METADATA))
     }
 
     /// Registers a gauge for one value of its label.

@@ -3,9 +3,7 @@
 //! Every message from a peer is parsed here, once. An invalid message is rejected with the name of
 //! the field and the rule.
 
-use super::charge::{
-    parse_charge, parse_cost, parse_hold_id, parse_report, to_cost, to_hold_id, to_report,
-};
+use super::charge::{parse_charge, parse_cost, parse_hold_id, to_cost, to_hold_id};
 use super::fields::{
     BadField, parse_duration, parse_request_id, parse_required_duration, parse_scoped_key,
     request_id_bytes, to_duration, to_key,
@@ -45,7 +43,8 @@ fn to_adjustment(key: &ConnectionKey, adjustment: &Adjustment) -> v1::RoutedAdju
         Adjustment::Reset(()) => Routed::Reset(v1::RoutedEnd {}),
         Adjustment::EndHold(id) => Routed::EndHold(to_hold_id(*id)),
         Adjustment::Renew(id) => Routed::Renew(to_hold_id(*id)),
-        Adjustment::Report(start) => Routed::Report(to_report(start)),
+        // Only stored logs have this adjustment. An owner refuses the empty message.
+        Adjustment::Report(_) => return v1::RoutedAdjustment::default(),
         Adjustment::Release(slot) => Routed::Release(to_permit_token(key, slot)),
         Adjustment::Reconcile(reconcile) => Routed::Reconcile(v1::RoutedReconcile {
             owner_generation: reconcile.permit.owner_generation.get(),
@@ -90,7 +89,6 @@ fn parse_adjustment(
         Routed::Reset(_) => Adjustment::Reset(()),
         Routed::EndHold(id) => Adjustment::EndHold(parse_hold_id(id)),
         Routed::Renew(id) => Adjustment::Renew(parse_hold_id(id)),
-        Routed::Report(report) => Adjustment::Report(parse_report(&report)?),
         Routed::Release(slot) => Adjustment::Release(parse_permit_token(slot)?.1),
         Routed::Reconcile(reconcile) => Adjustment::Reconcile(Reconcile {
             permit: PermitId {
@@ -137,9 +135,10 @@ fn to_outcome(adjusted: &AdjustmentOutcome) -> v1::RoutedAdjusted {
             hold: Some(to_hold_id(*id)),
             lease: Some(to_duration(*lease)),
         }),
-        AdjustmentOutcome::Reported(start) => Outcome::Reported(to_report(start)),
         AdjustmentOutcome::Duplicate => Outcome::Known(v1::RoutedEnd {}),
-        AdjustmentOutcome::Unknown => Outcome::Unknown(v1::RoutedEnd {}),
+        AdjustmentOutcome::Unknown | AdjustmentOutcome::Reported(_) => {
+            Outcome::Unknown(v1::RoutedEnd {})
+        }
     };
     v1::RoutedAdjusted { outcome: Some(outcome), together: Vec::new() }
 }
@@ -177,7 +176,6 @@ fn parse_outcome(message: v1::RoutedAdjusted) -> Result<AdjustmentOutcome, BadFi
             parse_hold_id(hold.ok_or_else(|| BadField::missing("hold"))?),
             parse_required_duration("lease", lease)?,
         )),
-        Outcome::Reported(report) => AdjustmentOutcome::Reported(parse_report(&report)?),
         Outcome::Known(_) => AdjustmentOutcome::Duplicate,
         Outcome::Unknown(_) => AdjustmentOutcome::Unknown,
     })
@@ -188,10 +186,9 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::engine::accounting::ledger::{ChargeStart, Release};
-    use crate::engine::accounting::limiter::{Delayed, Returned};
+    use crate::engine::accounting::ledger::Release;
     use crate::engine::model::cost::Cost;
-    use crate::engine::model::grant::{CallReport, Charge, RequestId};
+    use crate::engine::model::grant::{Charge, RequestId};
     use crate::wire::fields::epoch;
 
     #[test]
@@ -212,14 +209,7 @@ mod tests {
         let release = Adjustment::Release(Release { permit, request, charge, cost: estimate });
         let penalty = Adjustment::Penalize(Duration::from_secs(1));
         let key = ConnectionKey::new("a", "b").expect("a key");
-        let start = ChargeStart {
-            charge,
-            age: Duration::from_millis(2),
-            returned: Some(Returned { by: CallReport::UNFINISHED, is_complete: true }),
-            delayed: Some(Delayed { cost: actual, excess: Duration::from_millis(3) }),
-        };
         let mut all = [
-            Adjustment::Report(start),
             penalty,
             Adjustment::Pause,
             Adjustment::Resume,
@@ -238,7 +228,6 @@ mod tests {
             AdjustmentOutcome::Reset(()),
             reconciled,
             released,
-            AdjustmentOutcome::Reported(ChargeStart { delayed: None, ..start }),
             AdjustmentOutcome::Duplicate,
             AdjustmentOutcome::Unknown,
         ];

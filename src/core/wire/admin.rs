@@ -88,7 +88,7 @@ pub fn parse_policy(
     parts().map_err(|bad: BadField| bad.within(field))
 }
 
-/// Converts a policy for a request. A former node refuses a kind of limit that it does not know.
+/// Converts a policy for a request.
 pub fn to_policy(pattern: &LimitPattern, limits: &Limits) -> v1::LimitPolicy {
     v1::LimitPolicy { pattern: Some(to_pattern(pattern)), limits: to_limits(limits) }
 }

@@ -56,7 +56,7 @@ pub(crate) fn parse_blocker(
     Ok((Blocker::Limit { limit, origin }, scope))
 }
 
-/// Parses the blocker of an explanation, which former releases do not send.
+/// Parses the blocker of an explanation, if it has one.
 ///
 /// # Errors
 /// Names the first invalid field.

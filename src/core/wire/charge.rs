@@ -7,8 +7,6 @@ use std::time::Duration;
 
 use super::fields::{BadField, parse_duration, parse_required_duration, to_duration};
 use super::v1;
-use crate::engine::accounting::ledger::ChargeStart;
-use crate::engine::accounting::limiter::{Delayed, Returned};
 use crate::engine::base::time::LedgerTime;
 use crate::engine::model::cost::Cost;
 use crate::engine::model::grant::{Charge, GrantNumber};
@@ -40,38 +38,6 @@ pub(super) fn parse_charge(
     let delivery: Duration =
         parse_duration("delivery", delivery.ok_or_else(|| BadField::missing("delivery"))?)?;
     Ok(Charge { stamp: LedgerTime::from_nanos(stamp_nanos), delivery })
-}
-
-pub(super) fn to_report(start: &ChargeStart) -> v1::RoutedChargeStart {
-    let ChargeStart { charge, age, returned, delayed } = *start;
-    v1::RoutedChargeStart {
-        charged_at_nanos: charge.stamp.as_nanos(),
-        delivery: Some(to_duration(charge.delivery)),
-        age: Some(to_duration(age)),
-        returned_by: returned.map(|returned| to_duration(returned.by)),
-        is_complete: returned.is_some_and(|returned| returned.is_complete),
-        excess: delayed.map(|delayed| to_duration(delayed.excess)),
-        delayed_cost: delayed.map(|delayed| to_cost(delayed.cost)),
-    }
-}
-
-/// Parses the report of a charge's calls.
-///
-/// # Errors
-/// Names the first invalid field.
-pub(super) fn parse_report(message: &v1::RoutedChargeStart) -> Result<ChargeStart, BadField> {
-    let returned_by =
-        message.returned_by.map(|by| parse_duration("returned_by", by)).transpose()?;
-    let delayed = message.excess.map(|excess| {
-        let cost = parse_cost("delayed_cost", message.delayed_cost)?;
-        parse_duration("excess", excess).map(|excess| Delayed { cost, excess })
-    });
-    Ok(ChargeStart {
-        charge: parse_charge(message.charged_at_nanos, message.delivery)?,
-        age: parse_required_duration("age", message.age)?,
-        returned: returned_by.map(|by| Returned { by, is_complete: message.is_complete }),
-        delayed: delayed.transpose()?,
-    })
 }
 
 pub(super) const fn to_hold_id(HoldId { stamp, grant }: HoldId) -> v1::RoutedHold {

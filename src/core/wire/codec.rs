@@ -4,9 +4,8 @@
 //! of its [`Format`].
 //!
 //! Promises:
-//! - [`encode`] writes the oldest format that can hold the value, so that a former release can
-//!   read everything that does not use something new.
-//! - [`decode`] reads every value that this or a former release has written in a supported format.
+//! - [`encode`] writes [`Format::OLDEST_WRITTEN`] unless the value needs a newer format.
+//! - [`decode`] reads every value that any release has stored in a supported format.
 //! - A length claimed by the input makes [`decode`] reserve at most 64 MiB, or
 //!   [`MAX_MEMORY_PER_BYTE`] times [`MAX_ENCODED_BYTES`] if the input itself is over 4 MiB.
 //!
@@ -60,7 +59,7 @@ pub enum CodecError {
     /// The value was encoded by a release with another version of the encoding.
     #[error(
         "encoded in format {found}, but release {RELEASE} reads formats {} to {}",
-        Format::OLDEST,
+        Format::OLDEST_READ,
         Format::NEWEST
     )]
     UnknownVersion {
@@ -94,32 +93,21 @@ pub(crate) fn encode_with_prefix<T: Serialize>(
     first: &[u8],
     value: &T,
 ) -> Result<Vec<u8>, CodecError> {
-    encode_within(MAX_ENCODED_BYTES, Format::OLDEST, first, value)
+    encode_within(MAX_ENCODED_BYTES, first, value)
 }
 
-/// Like [`encode`] and with the same result, but faster for a value that needs the newest format,
-/// and slower for one that needs only the oldest. Nearly all commands of a busy cluster need the
-/// newest format, because they report calls.
-///
-/// # Errors
-/// The same as [`encode`].
-pub(crate) fn encode_commands<T: Serialize>(value: &T) -> Result<Vec<u8>, CodecError> {
-    encode_within(MAX_ENCODED_BYTES, Format::NEWEST, &[], value)
-}
-
-/// Only encoding a value shows which format the value needs. So the value is encoded again unless
-/// that format is the `expected` one.
+/// Only encoding a value shows which format the value needs. So the value is encoded again if it
+/// needs a newer one.
 fn encode_within<T: Serialize>(
     limit: usize,
-    expected: Format,
     first: &[u8],
     value: &T,
 ) -> Result<Vec<u8>, CodecError> {
-    let mut format = expected;
+    let mut format = Format::OLDEST_WRITTEN;
     // A part that a format leaves out may itself contain something of a still newer format.
     let bytes = loop {
         let (bytes, needed) = encode_in(format, first, value)?;
-        if needed == format {
+        if needed <= format {
             break bytes;
         }
         format = needed;
@@ -207,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_takes_the_oldest_format_that_can_hold_it() {
+    fn an_addition_is_written_and_is_read_from_the_formats_that_have_it() {
         use crate::engine::base::format::Since;
 
         #[derive(Debug, PartialEq, Serialize, serde::Deserialize)]
@@ -223,26 +211,11 @@ mod tests {
             (vec![Grown::Added(0)], vec![9, 1, 1, 0]),
             (vec![Grown::Former(1, 0, 3), Grown::Added(4)], vec![9, 2, 0, 1, 0, 3, 1, 4]),
         ] {
-            assert_eq!(encode(&values).expect("plain data encodes"), bytes);
-            assert_eq!(encode_commands(&values).expect("plain data encodes"), bytes);
+            let written = encode(&values).expect("plain data encodes");
+            assert_eq!(format_of(&written), Some(Format::OLDEST_WRITTEN));
+            assert_eq!(decode::<Vec<Grown>>(&written).expect("own encoding"), values);
             assert_eq!(decode::<Vec<Grown>>(&bytes).expect("own encoding"), values);
         }
-    }
-
-    #[test]
-    fn a_new_part_within_a_new_part_decides_the_format() {
-        use crate::engine::base::format::Since;
-
-        #[derive(Debug, Default, PartialEq, Serialize, serde::Deserialize)]
-        struct Inner(u8, #[serde(with = "Since::<10>")] u8);
-        #[derive(Debug, PartialEq, Serialize, serde::Deserialize)]
-        struct Outer(u8, #[serde(with = "Since::<9>")] Inner);
-
-        let value = Outer(1, Inner(2, 3));
-        let bytes = encode(&value).expect("plain data encodes");
-        assert_eq!(bytes, [10, 1, 2, 3]);
-        assert_eq!(encode_commands(&value).expect("plain data encodes"), bytes);
-        assert_eq!(decode::<Outer>(&bytes).expect("own encoding"), value);
     }
 
     #[test]
@@ -265,7 +238,7 @@ mod tests {
     #[test]
     fn a_false_length_reserves_no_memory() {
         // Varint 253 precedes a length of eight bytes: here, text of 2^32 bytes.
-        let bytes = [Format::OLDEST.get(), 253, 0, 0, 0, 0, 1, 0, 0, 0];
+        let bytes = [Format::NEWEST.get(), 253, 0, 0, 0, 0, 1, 0, 0, 0];
         let decoded = decode::<String>(&bytes);
         assert!(matches!(decoded, Err(CodecError::Decode(DecodeError::LimitExceeded))));
     }
@@ -274,10 +247,10 @@ mod tests {
     fn a_value_that_is_too_long_is_not_encoded() {
         // 100 bytes of data and one byte of length.
         assert!(matches!(
-            encode_within(100, Format::OLDEST, &[], &[7_u8; 100].as_slice()),
+            encode_within(100, &[], &[7_u8; 100].as_slice()),
             Err(CodecError::TooLong { length: 101 })
         ));
-        assert!(encode_within(101, Format::OLDEST, &[], &[7_u8; 100].as_slice()).is_ok());
+        assert!(encode_within(101, &[], &[7_u8; 100].as_slice()).is_ok());
     }
 
     #[test]

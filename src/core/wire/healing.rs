@@ -46,15 +46,12 @@ fn parse_previous_run(message: v1::PreviousRun) -> Option<PreviousRun> {
     Some(PreviousRun { cluster, node: NodeId::new(message.node), log: LogPosition { term, index } })
 }
 
-/// Parses a peer's healing status. A node of release 0.1.0 sends no such message.
+/// Parses a peer's healing status.
 pub(crate) fn parse_healing(message: Option<v1::Healing>, status: &NodeStatus) -> HealingStatus {
     // A node with healing off grants without a mandate. Peers treat such a node as holding a
     // mandate while the node serves.
     let without_healing = if status.serves { MandateState::Held } else { MandateState::Awaited };
-    let Some(message) = message else {
-        let log = status.known.is_some().then(LogPosition::default);
-        return HealingStatus { mandate: without_healing, log, ..HealingStatus::default() };
-    };
+    let message = message.unwrap_or_default();
     let mandate = match message.mandate() {
         _ if !message.heals => without_healing,
         v1::Mandate::Unspecified => MandateState::Awaited,

@@ -10,7 +10,10 @@ use crate::engine::model::cost::Dimension;
 use crate::engine::model::follow::{Follow, Source};
 use crate::engine::model::headroom::Headroom;
 use crate::engine::model::invalid::InvalidInput;
-use crate::engine::model::rate::{LONGEST_PREVIOUS_WINDOW, RateLimit};
+use crate::engine::model::rate::RateLimit;
+
+/// The longest window that a response shows for a quota or a concurrency limit.
+const LONGEST_SHOWN_WINDOW: Duration = Duration::from_hours(7 * 24);
 
 /// The fields that decide the kind of a limit, and those that only some kinds have.
 #[derive(Debug, Clone, Copy, Default)]
@@ -169,7 +172,7 @@ pub(super) fn parse_kind(message: &v1::RateLimit) -> Result<RateLimit, BadField>
         has_algorithm: message.algorithm > v1::Algorithm::SlidingWindow.into(),
         has_dimension: message.dimension > v1::Dimension::Units.into(),
     };
-    // What a response fills in for former clients may come back.
+    // What a response fills in may come back.
     if let Some(max) = fields.max_concurrent {
         fields.request_count.take_if(|count| [0, max].contains(count));
     }
@@ -207,7 +210,7 @@ pub(super) fn to_kind(limit: &RateLimit) -> v1::RateLimit {
     v1::RateLimit { request_count: count, per, time_zone, ..empty }
 }
 
-/// Converts a limit for a response. Former clients take every limit for a window.
+/// Converts a limit for a response. A response has a count and a window for every kind.
 pub(crate) fn to_shown_limit(limit: &RateLimit) -> v1::RateLimit {
     let request_count = limit.request_count().get();
     let window = to_duration(shown_window(limit));
@@ -215,5 +218,5 @@ pub(crate) fn to_shown_limit(limit: &RateLimit) -> v1::RateLimit {
 }
 
 fn shown_window(limit: &RateLimit) -> Duration {
-    if limit.is_window() { limit.window() } else { limit.window().min(LONGEST_PREVIOUS_WINDOW) }
+    if limit.is_window() { limit.window() } else { limit.window().min(LONGEST_SHOWN_WINDOW) }
 }

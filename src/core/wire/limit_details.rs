@@ -15,9 +15,6 @@ const TYPE_URL: &str = "type.googleapis.com/turnstile.v1.RateLimit";
 /// The key of the scope that has caused an error.
 pub const SCOPE_KEY: &str = "scope";
 
-/// The key of the scope that other callers list before that one, if their orders differ.
-pub const OTHER_SCOPE_KEY: &str = "other_scope";
-
 /// Adds limits to the details of a status.
 pub fn with_limits(status: &Status, limits: &[RateLimit]) -> Status {
     let mut details = decode(status);

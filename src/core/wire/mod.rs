@@ -7,8 +7,6 @@ pub(crate) mod adjustment;
 pub mod admin;
 #[cfg(feature = "server")]
 pub mod allocation;
-#[cfg(feature = "server")]
-mod binary_request_id;
 pub mod blocker;
 #[cfg(feature = "server")]
 mod budget;
@@ -24,8 +22,6 @@ pub mod fields;
 pub(crate) mod healing;
 #[cfg(feature = "server")]
 pub mod json;
-#[cfg(feature = "server")]
-pub mod level;
 pub mod limit;
 #[cfg(any(feature = "client", feature = "server"))]
 pub mod limit_details;

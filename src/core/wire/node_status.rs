@@ -36,7 +36,7 @@ pub(crate) struct NodeStatus {
     pub level: Level,
     /// Newest level that the node's release supports.
     pub newest_level: Level,
-    /// `None` for a node that is starting, and for releases up to 0.3.0.
+    /// `None` for a node that is starting.
     pub vitals: Option<Vitals>,
     /// On a leader with a quorum: the replicas that have lost entries which they had acknowledged.
     pub reverted: BTreeSet<NodeId>,

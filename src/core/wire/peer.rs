@@ -82,7 +82,6 @@ pub(crate) fn to_acquire(acquire: &RoutedAcquire) -> v1::RoutedAcquire {
     let patience = match acquire.patience {
         PatienceLeft::Endless => None,
         PatienceLeft::Deadline(left) => Some(RoutedPatience::DeadlineIn(to_duration(left))),
-        // An owner of a former release refuses the request instead of deferring it.
         PatienceLeft::MaxWait(left) | PatienceLeft::Defer(left) => {
             Some(RoutedPatience::MaxWait(to_duration(left)))
         }
@@ -271,10 +270,6 @@ pub(crate) fn to_refusal(refusal: &RoutedRefusal) -> Message {
                 concerned = scope.as_ref();
                 Reason::LimitsDiffer(v1::RateLimits { limits: to_limits(in_force) })
             }
-            Refusal::ScopeOrder { narrow, wide } => {
-                concerned = Some(narrow);
-                Reason::ScopeOrder(wide.to_string())
-            }
             Refusal::RequestIdReused => Reason::RequestIdReused(end),
             Refusal::Superseded => Reason::Superseded(end),
             Refusal::AlreadyGranted => Reason::AlreadyGranted(end),
@@ -378,11 +373,6 @@ fn parse_refusal(
             in_force: parse_limits("limits_differ", &message.limits)?.iter().copied().collect(),
             scope,
         },
-        Reason::ScopeOrder(wide) => {
-            let names = scope.zip(parse_scope_name("scope_order", &wide)?);
-            let (narrow, wide) = names.ok_or_else(|| BadField::missing("scope"))?;
-            Refusal::ScopeOrder { narrow, wide }
-        }
         Reason::RequestIdReused(_) => Refusal::RequestIdReused,
         Reason::Superseded(_) => Refusal::Superseded,
         Reason::AlreadyGranted(_) => Refusal::AlreadyGranted,

@@ -6,7 +6,7 @@
 use std::marker::PhantomData;
 
 use prost::Message;
-use prost::bytes::{Buf as _, BufMut as _, Bytes};
+use prost::bytes::{Buf as _, BufMut as _};
 use tonic::Status;
 use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 
@@ -43,11 +43,6 @@ impl<E: Message + 'static, D> Encoder for ProtobufCodec<E, D> {
     type Error = Status;
 
     fn encode(&mut self, message: E, output: &mut EncodeBuf<'_>) -> Result<(), Status> {
-        #[cfg(feature = "server")]
-        if let Some(bytes) = super::binary_request_id::encode_with_bytes(&message) {
-            output.put_slice(&bytes);
-            return Ok(());
-        }
         let mut short = [0; MAX_SHORT_BYTES];
         let mut free = short.as_mut_slice();
         match message.encode(&mut free) {
@@ -68,13 +63,6 @@ impl<E, D: Message + Default + 'static> Decoder for ProtobufCodec<E, D> {
     fn decode(&mut self, input: &mut DecodeBuf<'_>) -> Result<Option<D>, Status> {
         // Despite its name, this shares the memory of the input.
         let bytes = input.copy_to_bytes(input.remaining());
-        let decoded = D::decode(Bytes::clone(&bytes));
-        #[cfg(feature = "server")]
-        let decoded =
-            decoded.or_else(|error| match super::binary_request_id::to_text::<D>(&bytes) {
-                Some(bytes) => D::decode(&*bytes),
-                None => Err(error),
-            });
-        decoded.map(Some).map_err(|error| Status::internal(error.to_string()))
+        D::decode(bytes).map(Some).map_err(|error| Status::internal(error.to_string()))
     }
 }

@@ -20,13 +20,11 @@ use crate::engine::model::reading::{Identity, Reading, Renewal, Report, WindowRa
 
 /// Converts the report of the permit for `slot`.
 pub(crate) fn to_report(key: &ConnectionKey, slot: &Release, report: &Report) -> v1::RoutedReport {
-    let is_exact = |window: &WindowRange| window.shortest == window.longest;
     let to_reading = |reading: &Reading| v1::RoutedReading {
         source: to_source(reading.source),
         dimension: to_dimension(reading.dimension).into(),
         limit: reading.limit.get(),
         remaining: reading.remaining,
-        window: reading.window.filter(is_exact).map(|window| to_duration(window.shortest)),
         shortest_window: reading.window.map(|window| to_duration(window.shortest)),
         longest_window: reading.window.map(|window| to_duration(window.longest)),
         is_named: reading.identity == Identity::Named,
@@ -63,14 +61,11 @@ pub(crate) fn parse_report(message: v1::RoutedReport) -> Result<(ConnectionKey, 
 
 fn parse_reading(message: v1::RoutedReading) -> Result<Reading, BadField> {
     let limit = NonZeroU32::new(message.limit).ok_or_else(|| BadField::missing("limit"))?;
-    // Release 0.3.0 sends only `window` and `source`.
-    let shortest =
-        parse_optional_duration("shortest_window", message.shortest_window.or(message.window))?;
-    let longest =
-        parse_optional_duration("longest_window", message.longest_window.or(message.window))?;
-    let identity = if message.is_stated || message.source.is_empty() {
+    let shortest = parse_optional_duration("shortest_window", message.shortest_window)?;
+    let longest = parse_optional_duration("longest_window", message.longest_window)?;
+    let identity = if message.is_stated {
         Identity::Stated
-    } else if message.is_named || message.window.is_some() {
+    } else if message.is_named {
         Identity::Named
     } else {
         Identity::Unnamed

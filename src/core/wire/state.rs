@@ -270,7 +270,6 @@ fn to_limit_charges(charges: &LimitCharges) -> v1::LimitCharges {
         counted: counted.collect(),
         lapses_in: standing.map(|standing| to_duration(standing.lapses_in)),
         is_replaced: standing.is_some_and(|standing| standing.is_replaced),
-        // A former release would not know the field.
         issuer: standing.and(limit.issuer()).map_or(0, |Issuer(number)| number.get().into()),
         budget: budget.map(to_budget),
     }
@@ -343,7 +342,7 @@ mod tests {
         let remaining = |message: &_| parse_limit_charges(message).unwrap().counted[0].remaining;
         assert_eq!(remaining(&message), CUT_REMAINING + Duration::from_millis(1));
         message.counted = vec![to_counted(1, CUT_REMAINING)];
-        assert_eq!(remaining(&message), limit.span(), "a former release has cut this time");
+        assert_eq!(remaining(&message), limit.span(), "an export of 0.2.0 has cut this time");
     }
 
     #[test]

@@ -139,10 +139,6 @@ pub fn start_allowance(limits: &Limits, scoping: Option<&Scoping>) -> Duration {
 /// # Errors
 /// If it is empty or too long.
 pub fn parse_request_id(field: &str, text: &str) -> Result<RequestId, BadField> {
-    #[cfg(feature = "server")]
-    if let Some(id) = super::binary_request_id::parse(text) {
-        return Ok(id);
-    }
     text.parse().map_err(|invalid: InvalidInput| BadField::new(field, invalid))
 }
 

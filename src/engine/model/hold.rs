@@ -57,8 +57,8 @@ pub enum ReturnedConcurrencySlots {
     /// The returned slots include no concurrency slot.
     #[default]
     None,
-    /// This many concurrency slots that no request has received. Only previous releases propose
-    /// this: see `SlotReturn::unused`.
+    /// This many concurrency slots that no request has received. Only stored logs have this:
+    /// see `SlotReturn::unused`.
     Unused(u32),
     /// The concurrency slot of the grant with this number.
     Of(GrantNumber),

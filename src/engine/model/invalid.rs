@@ -149,18 +149,6 @@ pub enum InvalidInput {
         /// The name of the scope.
         name: String,
     },
-    /// A request lists two scopes in another order than other callers of its connection. Only an
-    /// owner of release 0.2.0 refuses that.
-    #[error(
-        "scope {narrow:?} is listed before {wide:?}, but other callers list it after that scope: \
-         list scopes in the same order until all nodes are newer than release 0.2.0"
-    )]
-    ScopeOrder {
-        /// The scope that the request lists first.
-        narrow: String,
-        /// The scope that the request lists after it.
-        wide: String,
-    },
     /// The weight of a tenant is outside its range.
     #[error("fairness weight is {weight}: must be 1 to {}", MAX_WEIGHT)]
     WeightOutOfRange {

@@ -6,7 +6,6 @@ use super::access::AuthorizedCaller;
 use super::within_quorum_timeout;
 use crate::admin::{Admin, ConnectionReport, NodeId};
 use crate::client::AcquireError;
-use crate::engine::accounting::ledger::Level;
 use crate::engine::model::key::ConnectionKey;
 use crate::events;
 use crate::peers::Audience;
@@ -55,11 +54,6 @@ pub(super) async fn change_connection(
     change: Change,
 ) -> Result<Result<(), AcquireError>, Problem> {
     caller.check_platform(key.platform())?;
-    let refused = |error| Problem::from_admin_error(&error);
-    admin.require_level_for(key).await.map_err(refused)?;
-    if change == Change::Reset {
-        admin.require_level(Level::of_resets()).await.map_err(refused)?;
-    }
     if [Some(key.connection()), key.scope()].iter().flatten().any(|name| name.ends_with('*')) {
         events::warn!(
             key = printable(&key.to_string()),

@@ -11,7 +11,6 @@ mod access;
 mod acquire;
 mod allocation;
 mod connections;
-mod deprecated;
 mod grpc;
 mod http;
 mod limits;
@@ -33,8 +32,6 @@ use tokio::sync::watch;
 pub use self::access::{ACCESS_RULES, Access, AccessRule, Needed};
 pub use self::access::{AccessControl, AllowedOrigins};
 pub use self::access::{Role, hex_digest};
-#[doc(hidden)]
-pub use self::deprecated::*;
 pub use self::grpc::acquire_problem;
 pub use self::starting::StartingApi;
 use crate::admin::Admin;

@@ -35,21 +35,6 @@ pub(super) struct Started {
 
 /// The API server of a node that is starting. It answers `/livez` with 200, and all other calls
 /// with 503 or UNAVAILABLE.
-///
-/// ```no_run
-/// # mod turnstile { pub use {turnstile_core::*, turnstile_server::api}; }
-/// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
-/// use turnstile::api::{ApiServices, StartingApi};
-///
-/// let listener = tokio::net::TcpListener::bind("127.0.0.1:7878").await?;
-/// let mut starting = StartingApi::new(listener);
-/// let start = turnstile::Node::start(turnstile::NodeConfig::in_memory());
-/// let node = starting.serve_while(start).await?;
-/// let services = ApiServices::new(node.throttler(), node.admin());
-/// starting.serve(services, async { drop(node.stopped().await) }).await;
-/// # Ok(())
-/// # }
-/// ```
 #[derive(Debug)]
 pub struct StartingApi {
     server: HttpServer,

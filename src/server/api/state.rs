@@ -61,9 +61,6 @@ pub(super) async fn import(
         parsed.map_err(|bad| bad.within_item("entries", index))
     });
     let mut entries = entries.collect::<Result<Vec<_>, _>>()?;
-    if let Some(needed) = entries.iter().map(crate::wire::level::of_entry).max() {
-        admin.require_level(needed).await.map_err(failed)?;
-    }
     if request.validate_only {
         return Ok(v1::ImportStateResponse::default());
     }

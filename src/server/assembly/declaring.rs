@@ -4,20 +4,15 @@
 //! it starts, when the file has changed, when the ledger does not have it, and regularly while
 //! nodes have different files. Otherwise it writes nothing to the log.
 
-use std::borrow::Borrow;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::settings_file::SettingsFile;
-use crate::admin::{Admin, AdminError, Limits, NodeId};
-use crate::client::Throttler;
+use crate::admin::{Admin, AdminError, NodeId};
 use crate::clock;
 use crate::clock::Stopwatch;
-use crate::engine::accounting::ledger::{
-    FileReport, FilesStatus, Fingerprint, MAX_FILES, REPORT_INTERVAL, Setting,
-};
-use crate::engine::model::key::ConnectionKey;
+use crate::engine::accounting::ledger::{FileReport, Fingerprint, MAX_FILES, REPORT_INTERVAL};
 use crate::node::Node;
 use crate::settings::Declaration;
 use crate::settings::wall_clock;
@@ -27,10 +22,6 @@ const TARGET: &str = "turnstile::cli::node::declaring";
 
 /// How often the file and the id of the cluster are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-
-/// In a cluster with a former release, a declared pause is renewed for this long. Such a cluster
-/// cannot tell it from an operator's pause, so it must end by itself.
-const RENEWED_PAUSE: Duration = Duration::from_secs(15);
 
 /// One version of the file's entries in one cluster.
 #[derive(Debug, PartialEq, Eq)]
@@ -50,7 +41,6 @@ struct Check {
 #[derive(Debug)]
 pub(super) struct Declarer {
     admin: Admin,
-    throttler: Throttler,
     node: NodeId,
     file: SettingsFile,
     declaration: Declaration,
@@ -58,10 +48,6 @@ pub(super) struct Declarer {
     checked: Option<Check>,
     /// The cluster and the entries of the last report.
     reported: Option<EntriesInCluster>,
-    /// The same for the entries that were set by commands, in a cluster with a former release.
-    commanded: Option<EntriesInCluster>,
-    /// Whether commands have set entries since the last report.
-    has_unreported_commands: bool,
     has_failed: bool,
 }
 
@@ -69,14 +55,11 @@ impl Declarer {
     pub(super) fn new(node: &Node, file: SettingsFile, declaration: Declaration) -> Self {
         Self {
             admin: node.admin(),
-            throttler: node.throttler(),
             node: node.id(),
             file,
             declaration,
             checked: None,
             reported: None,
-            commanded: None,
-            has_unreported_commands: false,
             has_failed: false,
         }
     }
@@ -97,12 +80,7 @@ impl Declarer {
             let is_checked = self.checked.as_ref().is_some_and(|check| {
                 check.entries == current && check.since.elapsed() < REPORT_INTERVAL
             });
-            // Reports that wait for the level must keep their order, which ranks the files.
-            let is_upgraded = self.commanded.is_some() && self.can_report();
-            if is_upgraded {
-                self.commanded = None;
-            }
-            if !is_checked || is_upgraded {
+            if !is_checked {
                 // A failure was logged, and the next round tries again.
                 drop(self.check().await);
             }
@@ -116,16 +94,6 @@ impl Declarer {
         }
     }
 
-    /// Whether the level of the cluster allows a report of this file.
-    fn can_report(&self) -> bool {
-        self.admin.follows_files() && self.postponed_entries() == 0
-    }
-
-    /// The number of entries that a node of a former release would not understand.
-    fn postponed_entries(&self) -> usize {
-        self.declaration.settings.iter().filter(|setting| !self.admin.understands(setting)).count()
-    }
-
     fn current(&self) -> EntriesInCluster {
         EntriesInCluster {
             cluster: self.admin.cluster_id(),
@@ -136,10 +104,7 @@ impl Declarer {
     /// Reports the file if that is needed. Logs the first of a series of failures.
     async fn check(&mut self) -> Result<(), AdminError> {
         let entries = self.current();
-        let result = match self.report().await {
-            Err(AdminError::UpgradeNeeded(_)) => self.set_by_commands().await,
-            result => result,
-        };
+        let result = self.report().await;
         match &result {
             Err(error) if !self.has_failed && !self.declaration.settings.is_empty() => {
                 tracing::warn!(
@@ -159,12 +124,8 @@ impl Declarer {
     async fn report(&mut self) -> Result<(), AdminError> {
         let current = self.current();
         let Declaration { fingerprint, settings } = &self.declaration;
-        let status = if self.admin.follows_files() {
-            self.admin.files_status(*fingerprint).await?
-        } else {
-            FilesStatus::default()
-        };
-        let is_new = self.reported.as_ref() != Some(&current) || self.has_unreported_commands;
+        let status = self.admin.files_status(*fingerprint).await?;
+        let is_new = self.reported.as_ref() != Some(&current);
         let is_settled = !is_new && status.is_known && status.versions == 1;
         // A file without entries matters only as the successor of one that has some.
         let is_irrelevant = settings.is_empty() && status.versions == 0 && self.reported.is_none();
@@ -177,10 +138,9 @@ impl Declarer {
             // This node's copy of the ledger may be behind, so a first report always has them.
             settings: (is_new || !status.is_known).then(|| Arc::clone(settings)),
             wall_clock: wall_clock::now(),
-            follows_commands: self.has_unreported_commands,
+            follows_commands: false,
         };
         let refused = self.admin.report_file(report).await?.refused;
-        self.has_unreported_commands = false;
         if refused > 0 {
             tracing::error!(
                 target: TARGET,
@@ -203,76 +163,5 @@ impl Declarer {
         }
         self.reported = Some(current);
         Ok(())
-    }
-
-    /// Sets the entries as an operator would, while a former release keeps the ledger from
-    /// following files. Nothing is deleted. Entries that need a later release wait for the report of
-    /// the file.
-    async fn set_by_commands(&mut self) -> Result<(), AdminError> {
-        let is_new = self.commanded != Some(self.current());
-        self.has_unreported_commands = true;
-        let settings = Arc::clone(&self.declaration.settings);
-        for setting in settings.iter().filter(|setting| !setting.has_scope()) {
-            match setting {
-                Setting::Limits(..) if !self.admin.understands(setting) => {}
-                Setting::Pause(key, end) => {
-                    let left =
-                        end.map_or(RENEWED_PAUSE, |end| end.saturating_sub(wall_clock::now()));
-                    let paused = self.throttler.penalize(key, left.min(RENEWED_PAUSE));
-                    if !matches!(clock::timeout(REPORT_INTERVAL, paused).await, Ok(Ok(_))) {
-                        return Err(AdminError::NoQuorum { waited: REPORT_INTERVAL });
-                    }
-                }
-                _ if !is_new => {}
-                Setting::Limits(pattern, limits) => {
-                    self.admin.set_limits(pattern.clone(), limits.clone()).await?;
-                }
-                Setting::Sharing(key, sharing) => {
-                    // Its limits come earlier in the list, and the command needs them again.
-                    let policy = self.limits_of(key);
-                    match self.admin.set_resource(key.clone(), policy, Some(*sharing)).await {
-                        Err(AdminError::UpgradeNeeded(_)) => {}
-                        set => drop(set?),
-                    }
-                }
-                Setting::Upstream(name, upstream) => {
-                    match self.admin.set_upstream(name.clone(), upstream.clone()).await {
-                        // The file is reported when the level is raised, with this entry.
-                        Err(AdminError::UpgradeNeeded(error)) => {
-                            tracing::warn!(
-                                target: TARGET, upstream = %name, %error,
-                                "cannot register it yet"
-                            );
-                        }
-                        set => drop(set?),
-                    }
-                }
-            }
-        }
-        if is_new {
-            tracing::info!(
-                target: TARGET,
-                "set the entries of the settings file; until all nodes are upgraded, an entry \
-                 that leaves the file stays in the cluster"
-            );
-        }
-        if is_new && let entries @ 1.. = self.postponed_entries() {
-            tracing::warn!(
-                target: TARGET,
-                entries,
-                "some entries of the settings file, such as those for scopes, concurrent calls or \
-                 calendar quotas, do not apply yet; upgrade all nodes"
-            );
-        }
-        self.commanded = Some(self.current());
-        Ok(())
-    }
-
-    /// The limits that the file declares for exactly this connection.
-    fn limits_of(&self, key: &ConnectionKey) -> Option<Limits> {
-        self.declaration.settings.iter().find_map(|setting| {
-            let Setting::Limits(pattern, limits) = setting else { return None };
-            (Borrow::<ConnectionKey>::borrow(pattern) == key).then(|| limits.clone())
-        })
     }
 }

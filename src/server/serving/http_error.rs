@@ -184,8 +184,7 @@ impl HttpError {
     }
 
     fn body(&self) -> ProblemBody<'_> {
-        let Problem { kind, reason, message, field, bound, retry_after, scopes, .. } =
-            &self.problem;
+        let Problem { kind, reason, message, field, bound, retry_after, scope, .. } = &self.problem;
         let throttled = self.throttled.as_deref();
         ProblemBody {
             r#type: format!(
@@ -199,7 +198,7 @@ impl HttpError {
             granted: (*kind == ProblemKind::NotNow).then_some(false),
             field: field.as_ref().map(|bad| bad.field.as_str()),
             rule: field.as_ref().map(|bad| bad.rule.as_str()),
-            scope: scopes.as_ref().map(|scopes| scopes.scope.as_str()),
+            scope: scope.as_deref(),
             bound: bound.map(|bound| bound.name),
             max: bound.map(|bound| bound.max),
             retry_after_seconds: retry_after.map(|span| span.as_secs_f64()),

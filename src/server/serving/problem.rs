@@ -71,16 +71,8 @@ pub struct Problem {
     pub retry_after: Option<Duration>,
     /// The limits that refuse the request, if it can never be granted.
     pub limits: Box<[RateLimit]>,
-    /// The scopes that have caused the problem.
-    pub scopes: Option<Box<CausingScopes>>,
-}
-
-/// The scopes that have caused a problem.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct CausingScopes {
-    pub scope: String,
-    /// If an owner of release 0.2.0 refuses the order: the scope that others list before `scope`.
-    pub other: Option<String>,
+    /// The scope that has caused the problem.
+    pub scope: Option<Box<str>>,
 }
 
 /// A field of an acquire, or of another call about a connection. Each protocol has its own names
@@ -107,8 +99,8 @@ pub enum AcquireField {
 impl Problem {
     pub(crate) fn new(kind: ProblemKind, reason: &'static str, message: String) -> Self {
         let limits = Box::default();
-        let scopes = None;
-        Self { kind, reason, message, field: None, bound: None, retry_after: None, limits, scopes }
+        let scope = None;
+        Self { kind, reason, message, field: None, bound: None, retry_after: None, limits, scope }
     }
 
     fn with_retry_after(self, retry_after: Duration) -> Self {
@@ -126,19 +118,13 @@ impl Problem {
         error: &AcquireError,
         name: impl Fn(AcquireField) -> String,
     ) -> Self {
-        let causing = |scope: &str, other| Box::new(CausingScopes { scope: scope.into(), other });
-        let scopes = if let AcquireError::Invalid(InvalidInput::ScopeOrder { narrow, wide }) = error
-        {
-            Some(causing(narrow, Some(wide.clone())))
-        } else {
-            error.scope().map(|scope| causing(scope, None))
-        };
         // A scope has its own cost and limits, but not its own tokens.
         let name = |field| {
             let is_of_scope = matches!(field, AcquireField::Cost | AcquireField::Limits);
             name(if is_of_scope && error.scope().is_some() { AcquireField::Scopes } else { field })
         };
-        Self { scopes, ..Self::classify(error, error.to_string(), &name) }
+        let scope = error.scope().map(Box::from);
+        Self { scope, ..Self::classify(error, error.to_string(), &name) }
     }
 
     fn classify(
@@ -390,8 +376,7 @@ fn invalid_field(invalid: &InvalidInput) -> AcquireField {
         },
         InvalidInput::ScopeCount { .. }
         | InvalidInput::ScopeLimitCount { .. }
-        | InvalidInput::DuplicateScope { .. }
-        | InvalidInput::ScopeOrder { .. } => AcquireField::Scopes,
+        | InvalidInput::DuplicateScope { .. } => AcquireField::Scopes,
         InvalidInput::WeightOutOfRange { .. } | InvalidInput::WeightWithoutKey { .. } => {
             AcquireField::FairnessWeight
         }

@@ -2,8 +2,8 @@
 
 use std::net::SocketAddr;
 
-use turnstile::api::v1;
-use turnstile::api::v1::throttle_service_client::ThrottleServiceClient;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::throttle_service_client::ThrottleServiceClient;
 
 use super::callers::{CONNECTIONS, COUNT, WINDOW};
 use crate::process::Worker;

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use turnstile::admin::{LimitPattern, Limits};
-use turnstile::api::{self, ApiServices};
 use turnstile::{AcquireError, Connection, Node, NodeConfig, RateLimit, Throttler};
+use turnstile_server::api::{self, ApiServices};
 
 use super::callers;
 

@@ -1,6 +1,6 @@
 //! Bugs planted in real processes, which chaos runs must find.
 
-use turnstile::engine::base::fault::Fault;
+use turnstile_core::engine::base::fault::Fault;
 
 use super::nemesis::Nemesis;
 use crate::support::test_again;

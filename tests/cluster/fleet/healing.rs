@@ -7,10 +7,10 @@ use std::time::{Duration, Instant};
 use serde_json::json;
 use tokio::task::JoinHandle;
 use turnstile::admin::Role;
-use turnstile::engine::cluster::healing::RESTART_GRACE;
 use turnstile::{
     CannotHeal, ClusterConfig, Connection, Node, NodeConfig, RateLimit, StartError, Throttler,
 };
+use turnstile_core::engine::cluster::healing::RESTART_GRACE;
 
 use super::pods::{DELAY, Fleet, HEALED_WITHIN, NAME, WORKERS, request};
 use super::{in_groups, runs};

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
-use turnstile::api::v1;
+use turnstile_core::wire::v1;
 
 use super::pods::{Fleet, WORKERS};
 use super::{in_groups, runs};

@@ -131,7 +131,7 @@ impl World {
         let may_own = node.may_own;
         let is_held = node.drain.as_ref().is_some_and(|drain| drain.holds_batches);
         let is_due = !is_held && !node.shards.is_empty() && !node.proposer.queue.is_empty();
-        if is_due && node.proposer.may_begin(self.scenario.batch_level) {
+        if is_due && node.proposer.may_begin() {
             node.proposer.begin_batch(self.now);
         }
         let Some(leader) = node.log.leader else { return node.rejoin_if_removed() };
@@ -201,7 +201,7 @@ impl World {
             commands.insert(0, command);
         }
         let node = &mut self.nodes[n];
-        if self.scenario.is_following && node.ledger.level() < Level::newest() {
+        if node.ledger.level() < Level::newest() {
             requests.insert(0, (n, 0));
             commands.insert(0, Command::RaiseLevel { to: Level::newest() });
         }

@@ -222,8 +222,7 @@ impl World {
 
     fn submit_if_room(&mut self, n: usize) {
         let proposer = &self.nodes[n].proposer;
-        let may_begin =
-            proposer.requests.is_empty() || proposer.may_begin(self.scenario.batch_level);
+        let may_begin = proposer.requests.is_empty() || proposer.may_begin();
         if may_begin && !proposer.queue.is_empty() {
             self.submit_pending(n);
         }

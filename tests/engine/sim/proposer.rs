@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use turnstile_engine::accounting::ledger::{CommandOutcome, Level};
+use turnstile_engine::accounting::ledger::CommandOutcome;
 use turnstile_engine::model::grant::{Incarnation, ShardCount};
 use turnstile_engine::scheduling::proposals::{Batches, ProposalQueue};
 
@@ -41,8 +41,8 @@ impl Proposer {
         self.queue.is_empty() && !self.batches.is_in_flight()
     }
 
-    pub fn may_begin(&self, level: Level) -> bool {
-        self.batches.joined().is_some() && self.batches.may_begin(level)
+    pub fn may_begin(&self) -> bool {
+        self.batches.joined().is_some() && self.batches.may_begin()
     }
 
     /// Begins a batch, even without proposals.

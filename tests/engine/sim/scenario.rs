@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
-use turnstile_engine::accounting::ledger::Level;
 use turnstile_engine::cluster::leadership::ElectionTimeouts;
 use turnstile_engine::model::algorithm::Algorithm;
 use turnstile_engine::model::headroom::Headroom;
@@ -69,10 +68,8 @@ pub struct Scenario {
     pub connections: Vec<Connection>,
     /// Whether calls come from job systems: with headroom, tickets and reports of their duration.
     pub has_jobs: bool,
-    /// Whether limits follow the platform. Such a run has the newest level, and others the first.
+    /// Whether limits follow the platform.
     pub is_following: bool,
-    /// The level by which proposers work. During an upgrade, batches are not pipelined.
-    pub batch_level: Level,
     /// The shortest and the longest latency between two nodes.
     pub latency: (Moment, Moment),
     /// The shortest and the longest disk write.
@@ -109,7 +106,6 @@ impl Scenario {
                 .collect(),
             has_jobs: matches!(seed % 10, 2 | 7 | 8),
             is_following: seed >= FIRST_SEED,
-            batch_level: if seed % 3 == 1 { Level::FIRST } else { Level::of_pipelining() },
             latency: if is_slow {
                 (5 * MILLISECOND, 60 * MILLISECOND)
             } else {

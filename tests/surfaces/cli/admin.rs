@@ -2,8 +2,8 @@
 //! real node.
 
 use serde_json::{Value, json};
-use turnstile::api::v1;
-use turnstile::api::v1::admin_service_client::AdminServiceClient;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::admin_service_client::AdminServiceClient;
 
 use super::support::{RunningNode, run, unused_address};
 use crate::support::{connect, memory_node, turnstile};

@@ -3,8 +3,8 @@
 use std::fs;
 
 use serde_json::{Value, json};
-use turnstile::api::v1;
-use turnstile::api::v1::throttle_service_client::ThrottleServiceClient;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::throttle_service_client::ThrottleServiceClient;
 
 use super::support::{RunningNode, run};
 use crate::support::{acquire, connect, try_over_grpc, turnstile, wait_until};

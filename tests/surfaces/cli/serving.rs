@@ -5,10 +5,10 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tonic::Code;
 use tonic::codegen::tokio_stream::wrappers::ReceiverStream;
-use turnstile::api::v1;
-use turnstile::api::v1::session_request::Message;
-use turnstile::api::v1::session_response::Message as Reply;
-use turnstile::api::v1::throttle_service_client::ThrottleServiceClient;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::session_request::Message;
+use turnstile_core::wire::v1::session_response::Message as Reply;
+use turnstile_core::wire::v1::throttle_service_client::ThrottleServiceClient;
 
 use super::support::RunningNode;
 use crate::support::{acquire, connect, soon};

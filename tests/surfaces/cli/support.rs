@@ -6,7 +6,7 @@ use std::process::{ChildStdout, Command, Output, Stdio};
 use std::time::Instant;
 
 use serde_json::Value;
-use turnstile::engine::scheduling::attempts::TRY_TIMEOUT;
+use turnstile_core::engine::scheduling::attempts::TRY_TIMEOUT;
 
 use crate::support::{
     KillOnDrop, ServerProcess, fail_syncs, free_addresses, memory_node, send_signal, turnstile,

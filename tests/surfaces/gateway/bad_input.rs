@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::json;
 use turnstile::NodeConfig;
-use turnstile::api::Bounds;
+use turnstile_server::api::Bounds;
 
 use super::node::{Gateway, limit, with};
 use super::upstream::{Reply, Upstream};

@@ -97,8 +97,7 @@ impl Setup {
 pub(crate) fn acceptor(site: &Site, protocols: &[&[u8]]) -> TlsAcceptor {
     let certificate = CertificateDer::from_pem_file(&site.identity[0]).unwrap();
     let key = PrivateKeyDer::from_pem_file(&site.identity[1]).unwrap();
-    #[expect(deprecated, reason = "the other provider takes minutes to build")]
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = turnstile_core::security::crypto_provider();
     let config = rustls::ServerConfig::builder_with_provider(provider);
     let config = config.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
     let mut config = config.with_single_cert(vec![certificate], key).unwrap();

@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
-use turnstile::api::{self, ApiServices, Bounds, GatewayConfig};
 use turnstile::discovery::PeerSource;
 use turnstile::{ClusterConfig, ConnectionKey, Node, NodeConfig, Throttler};
+use turnstile_server::api::{self, ApiServices, Bounds, GatewayConfig};
 
 use super::upstream::Upstream;
 use crate::support::{

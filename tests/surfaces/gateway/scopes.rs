@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use turnstile::NodeConfig;
-use turnstile::api::Bounds;
+use turnstile_server::api::Bounds;
 
 use super::batching::JSON;
 use super::node::{Gateway, one_at_a_time, with};

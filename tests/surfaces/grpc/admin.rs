@@ -3,8 +3,9 @@
 use tonic::Code;
 use tonic::transport::Channel;
 use tonic_types::StatusExt;
-use turnstile::api::v1::admin_service_client::AdminServiceClient;
-use turnstile::api::{Bounds, FaultInjection, v1};
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::admin_service_client::AdminServiceClient;
+use turnstile_server::api::{Bounds, FaultInjection};
 
 use super::support::HOUR;
 use crate::support::{Server, acquire, acquire_request, connect, key, soon};

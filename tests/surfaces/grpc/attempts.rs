@@ -1,9 +1,9 @@
 //! Attempts: a client repeats an acquire if it got no reply.
 
 use tonic::Code;
-use turnstile::api::v1;
-use turnstile::api::v1::session_request::Message;
-use turnstile::api::v1::session_response::Message as Reply;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::session_request::Message;
+use turnstile_core::wire::v1::session_response::Message as Reply;
 
 use super::support::{Client, HOUR, Session, to_proto, with_id};
 use crate::support::{

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use tonic::{Code, Status};
 use tonic_types::StatusExt;
-use turnstile::api::v1;
-use turnstile::api::v1::admin_service_client::AdminServiceClient;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::admin_service_client::AdminServiceClient;
 
 use super::support::{HOUR, SECOND, to_proto};
 use crate::support::{Server, acquire, acquire_request, connect, key, soon, try_request};

@@ -8,7 +8,6 @@ use tonic_types::StatusExt as _;
 use turnstile::{
     Connection, Dimension, NodeConfig, Observation, RateLimit, Reading, Scope, Source, Throttler,
 };
-// The types of `turnstile::api::v1` stay those of a release without budgets.
 use turnstile_core::wire::v1;
 use turnstile_core::wire::v1::admin_service_client::AdminServiceClient;
 use turnstile_core::wire::v1::session_request::Message;

@@ -4,8 +4,8 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 use tonic::Code;
 use tonic_types::StatusExt;
-use turnstile::api::v1::session_request::Message;
-use turnstile::api::v1::session_response::Message as Reply;
+use turnstile_core::wire::v1::session_request::Message;
+use turnstile_core::wire::v1::session_response::Message as Reply;
 
 use super::relay::Relay;
 use super::support::{Client, HOUR, SECOND, Session, from_proto, to_proto, with_id};

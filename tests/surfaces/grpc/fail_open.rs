@@ -9,13 +9,14 @@ use tokio::net::TcpListener;
 use tonic::Code;
 use tower::{Layer as _, ServiceExt as _, service_fn};
 use turnstile::admin::LimitPattern;
-use turnstile::api::v1::session_response::Message as Reply;
-use turnstile::api::{ApiServices, StartingApi, v1};
 use turnstile::client::{AllocationClient, AllocationError, Credentials};
 use turnstile::security::TlsFiles;
 use turnstile::{
     AcquireError, Connection, Node, NodeConfig, OnUnreachable, RateLimit, RequestId, Throttler,
 };
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::session_response::Message as Reply;
+use turnstile_server::api::{ApiServices, StartingApi};
 
 use super::scripted_node::{SCRIPTED, Script, ScriptedNode, Step};
 use super::support::{HOUR, SECOND, id};

@@ -4,7 +4,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tonic::Code;
 use tonic_types::StatusExt;
-use turnstile::api::Bounds;
+use turnstile_server::api::Bounds;
 
 use super::support::HOUR;
 use crate::support::{PREFACE, Server, acquire, acquire_request, connect, eventually, noise, soon};

@@ -9,6 +9,7 @@ mod client_log;
 mod disconnects;
 mod fail_open;
 mod listener;
+mod old_nodes;
 mod operators;
 mod permits;
 mod relay;

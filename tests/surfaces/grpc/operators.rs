@@ -3,10 +3,10 @@
 use tonic::Code;
 use tonic::transport::Channel;
 use tonic_types::StatusExt;
-use turnstile::api::v1;
-use turnstile::api::v1::admin_service_client::AdminServiceClient;
-use turnstile::api::v1::session_request::Message;
-use turnstile::api::v1::session_response::Message as Reply;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::admin_service_client::AdminServiceClient;
+use turnstile_core::wire::v1::session_request::Message;
+use turnstile_core::wire::v1::session_response::Message as Reply;
 
 use super::support::{HOUR, SECOND, Session, from_proto, to_proto, with_id};
 use crate::support::{Server, acquire, acquire_request, connect, key, soon, try_request};

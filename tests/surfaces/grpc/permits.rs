@@ -2,9 +2,9 @@
 
 use tonic::Code;
 use tonic_types::StatusExt;
-use turnstile::api::v1;
-use turnstile::api::v1::session_request::Message;
-use turnstile::api::v1::session_response::Message as Reply;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::session_request::Message;
+use turnstile_core::wire::v1::session_response::Message as Reply;
 
 use super::support::{Client, HOUR, SECOND, Session, from_proto, id, to_proto, with_id};
 use crate::support::{Server, acquire, acquire_request, key, soon, try_over_grpc};
@@ -90,7 +90,7 @@ async fn a_returned_permit_frees_its_slot_and_cannot_be_reconciled() {
 }
 
 #[tokio::test]
-#[expect(deprecated, reason = "the former name must keep working")]
+#[expect(deprecated, reason = "the clients of 0.5.0 call `Release`")]
 async fn release_gives_a_slot_back() {
     let server = Server::start().await;
     let mut client = server.client().await;

@@ -1,13 +1,15 @@
 //! Request ids: any text, repeated in each response as it was sent.
 
 use tonic::Code;
+use tonic::codegen::http::uri::PathAndQuery;
 use turnstile::Connection;
-use turnstile::api::v1;
-use turnstile::api::v1::session_request::Message;
-use turnstile::api::v1::session_response::Message as Reply;
+use turnstile_core::wire::protobuf::ProtobufCodec;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::session_request::Message;
+use turnstile_core::wire::v1::session_response::Message as Reply;
 
 use super::support::{HOUR, Session};
-use crate::support::{Server, acquire, acquire_request, key, soon};
+use crate::support::{Server, acquire, acquire_request, connect, key, soon};
 
 const UPPER: &str = "0A9F1C5E-2F5B-4C41-9D52-6A1F0E6B7C88";
 const PLAIN: &str = "0a9f1c5e2f5b4c419d526a1f0e6b7c88";
@@ -66,5 +68,33 @@ async fn the_same_text_names_the_same_request_in_rust() {
     let full = Connection::new("test", "full", limit).unwrap();
     let explained = soon(server.throttler.explain(&full, text.parse().unwrap())).await.unwrap();
     assert_eq!(explained.map(|explained| explained.position), Some(1));
+    server.stop().await;
+}
+
+/// A try whose request id need not be text.
+#[derive(Clone, PartialEq, prost::Message)]
+struct RawTry {
+    #[prost(message, optional, tag = "1")]
+    acquire: Option<RawAcquire>,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+struct RawAcquire {
+    #[prost(bytes = "vec", tag = "1")]
+    request_id: Vec<u8>,
+}
+
+/// A closed connection would look like an outage, in which a try may fail open.
+#[tokio::test]
+async fn an_id_that_is_not_text_is_an_invalid_argument() {
+    let server = Server::start().await;
+    let mut client = tonic::client::Grpc::new(connect(server.address).await);
+    client.ready().await.unwrap();
+    let message = RawTry { acquire: Some(RawAcquire { request_id: vec![0xff; 16] }) };
+    let path = PathAndQuery::from_static("/turnstile.v1.ThrottleService/TryAcquire");
+    let codec = ProtobufCodec::<RawTry, v1::TryAcquireResponse>::default();
+    let status = soon(client.unary(tonic::Request::new(message), path, codec)).await.unwrap_err();
+    assert_eq!(status.code(), Code::InvalidArgument);
+    assert!(status.message().starts_with("acquire.request_id: "), "{status}");
     server.stop().await;
 }

@@ -6,12 +6,12 @@ use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
-use turnstile::api::{self, ApiServices};
 use turnstile::client::{Blocker, ConnectError, ReconcileError};
 use turnstile::{
     AcquireError, Connection, Dimension, Niceness, Node, NodeConfig, OnUnreachable, Permit,
     RateLimit, RequestId, Throttler,
 };
+use turnstile_server::api::{self, ApiServices};
 
 use super::support::{HOUR, SECOND};
 use crate::support::{Server, TryPatiently, free_addresses, soon, wait_for_waiters};

@@ -3,13 +3,13 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use turnstile::api::v1;
-use turnstile::api::v1::session_response::Message as Reply;
 use turnstile::client::{Blocker, Bound};
 use turnstile::{
     AcquireError, Connection, Dimension, Node, NodeConfig, OnUnreachable, Permit, RateLimit,
     RequestId, Scope, Throttler,
 };
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::session_response::Message as Reply;
 
 use super::rust_client::{Front, hourly};
 use super::scripted_node::{Script, ScriptedNode};
@@ -261,31 +261,4 @@ async fn endless_new_scopes_reach_max_keys_and_known_ones_still_work() {
         throttler.request(&of(0)).cost(CONNECTION - granted).acquire().await.unwrap().done();
     })
     .await;
-}
-
-#[tokio::test]
-async fn the_grant_of_a_node_that_ignores_scopes_is_given_back_and_no_call_runs() {
-    static MESSAGES: AtomicUsize = AtomicUsize::new(0);
-    // Acquires and give-backs alternate.
-    let former = Script::Reply(|request_id| {
-        let zero = Some(prost_types::Duration::default());
-        let margin = Some(v1::Margin { delivery: zero, guard: zero });
-        let grant = Some(v1::Grant { margin, ..v1::Grant::default() });
-        let granted = v1::Granted { grant, stamp_nanos: Some(0), age: zero, ..Default::default() };
-        let is_acquire = MESSAGES.fetch_add(1, Ordering::SeqCst).is_multiple_of(2);
-        let reply = if is_acquire { Reply::Granted(granted) } else { Reply::Ended(v1::Ended {}) };
-        v1::SessionResponse { request_id, message: Some(reply) }
-    });
-    let node = ScriptedNode::start(former).await;
-    let throttler = soon(Throttler::connect([node.address.to_string()]).into_future()).await;
-    let throttler = throttler.unwrap();
-    let fair = scoped(9, []).with_fairness_key("acme").unwrap();
-    for (connection, messages) in [(scoped(9, [scope("a", 1)]), 2), (fair, 4)] {
-        let request = throttler.request(&connection).on_unreachable(OnUnreachable::Open);
-        let result = soon(request.throttle(|| async {})).await;
-        assert!(matches!(result, Err(AcquireError::UpgradeNeeded { .. })), "{result:?}");
-        let is_back = async || MESSAGES.load(Ordering::SeqCst) == messages;
-        eventually("the slot is given back", is_back).await;
-    }
-    soon(throttler.acquire(&scoped(9, []))).await.unwrap().done();
 }

@@ -2,9 +2,9 @@
 
 use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
-use turnstile::api::v1;
-use turnstile::api::v1::session_request::Message;
-use turnstile::api::v1::session_response::Message as Reply;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::session_request::Message;
+use turnstile_core::wire::v1::session_response::Message as Reply;
 
 use super::support::{HOUR, Session, id, with_id};
 use crate::support::{Server, acquire, acquire_request, key, soon, try_over_grpc};

@@ -19,8 +19,8 @@ use tokio::sync::Notify;
 use tokio::task::{JoinHandle, JoinSet};
 use tonic::body::Body;
 use tonic::{Code, Status};
-use turnstile::api::v1;
-use turnstile::api::v1::session_request::Message;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::session_request::Message;
 
 use crate::support::free_addresses;
 

@@ -5,9 +5,10 @@ use std::time::{Duration, Instant};
 
 use tonic::{Code, Status};
 use tonic_types::StatusExt;
-use turnstile::api::v1::session_request::Message;
-use turnstile::api::v1::session_response::Message as Reply;
-use turnstile::api::{Bounds, v1};
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::session_request::Message;
+use turnstile_core::wire::v1::session_response::Message as Reply;
+use turnstile_server::api::Bounds;
 
 use super::support::{HOUR, SECOND, Session, from_proto, id, to_proto, with_id};
 use crate::support::{Server, acquire, acquire_request, soon};

@@ -7,10 +7,10 @@ use tonic::Streaming;
 use tonic::codegen::tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
 use turnstile::RequestId;
-use turnstile::api::v1;
-use turnstile::api::v1::session_request::Message;
-use turnstile::api::v1::session_response::Message as Reply;
-use turnstile::api::v1::throttle_service_client::ThrottleServiceClient;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::session_request::Message;
+use turnstile_core::wire::v1::session_response::Message as Reply;
+use turnstile_core::wire::v1::throttle_service_client::ThrottleServiceClient;
 
 use crate::support::{Server, connect, soon};
 

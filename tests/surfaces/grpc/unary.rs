@@ -3,7 +3,7 @@
 use tokio::task::JoinSet;
 use tonic::Code;
 use tonic_types::StatusExt;
-use turnstile::api::v1;
+use turnstile_core::wire::v1;
 
 use super::support::{HOUR, SECOND, from_proto, id, to_proto, with_id};
 use crate::support::{Server, acquire, acquire_request, soon, try_request};

@@ -23,18 +23,6 @@ const CHANGING: [&str; 10] = [
     "waitedSeconds",
 ];
 
-/// Fields that only the commands print, because a former release did.
-const DEPRECATED: [&str; 8] = [
-    "algorithm",
-    "applied_index",
-    "dimension",
-    "is_leader",
-    "last_log_index",
-    "newest_level",
-    "silent_for_seconds",
-    "since_quorum_seconds",
-];
-
 /// What a command prints about this node.
 fn print(address: SocketAddr, command: &[&str]) -> Value {
     let node = address.to_string();
@@ -49,8 +37,7 @@ fn difference(path: &str, printed: &Value, responded: &Value) -> Option<String> 
     let differ = || Some(format!("{path}: {printed} is printed, and {responded} is responded"));
     match (printed, responded) {
         (Value::Object(one), Value::Object(other)) => {
-            let is_extra =
-                |name: &String| !other.contains_key(name) && !DEPRECATED.contains(&name.as_str());
+            let is_extra = |name: &String| !other.contains_key(name);
             if one.keys().any(is_extra) || other.keys().any(|name| !one.contains_key(name)) {
                 return differ();
             }

@@ -1,7 +1,7 @@
 //! Each route obeys or refuses a field or a parameter that is meant to have an effect.
 
 use serde_json::json;
-use turnstile::api::ACCESS_RULES;
+use turnstile_server::api::ACCESS_RULES;
 
 use super::support::{JSON, hourly, with_fields};
 use crate::support::{Server, send_request};

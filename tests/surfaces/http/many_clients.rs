@@ -5,9 +5,9 @@ use std::time::Duration;
 use serde_json::json;
 use tokio::net::TcpStream;
 use tonic::codegen::tokio_stream::wrappers::ReceiverStream;
-use turnstile::api::v1;
-use turnstile::api::v1::session_request::Message;
-use turnstile::api::v1::throttle_service_client::ThrottleServiceClient;
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::session_request::Message;
+use turnstile_core::wire::v1::throttle_service_client::ThrottleServiceClient;
 
 use super::support::{hourly, start_acquire};
 use crate::support::{Server, acquire, connect, raise_descriptor_limit, read_response, soon};

@@ -125,10 +125,7 @@ async fn tokens_are_estimated_and_reconciled() {
     assert_eq!(reconciled.status, 200);
     let refunded = json!({ "tokens": 50, "inputTokens": 0, "outputTokens": 0 });
     let overage = json!({ "tokens": 0, "inputTokens": 0, "outputTokens": 0 });
-    assert_eq!(
-        reconciled.json(),
-        json!({ "refunded": refunded, "overage": overage, "owed": overage })
-    );
+    assert_eq!(reconciled.json(), json!({ "refunded": refunded, "overage": overage }));
     server.post("/v1/try", &model(70)).await.granted();
     let used = server.post("/v1/give-back", &json!({ "permit": permit })).await;
     assert_eq!(used.problem(), (404, "NOT_OPEN".to_owned(), String::new()));
@@ -136,14 +133,12 @@ async fn tokens_are_estimated_and_reconciled() {
 }
 
 #[tokio::test]
-async fn a_slot_is_given_back_under_the_current_and_the_former_path() {
+async fn a_slot_is_given_back() {
     let server = Server::start().await;
-    for path in ["/v1/give-back", "/v1/release"] {
-        let permit = server.post("/v1/try", &hourly(path, 1)).await.granted()["permit"].clone();
-        assert_eq!(server.post("/v1/try", &hourly(path, 1)).await.status, 429);
-        assert_eq!(server.post(path, &json!({ "permit": permit })).await.status, 204);
-        server.post("/v1/try", &hourly(path, 1)).await.granted();
-    }
+    let permit = server.post("/v1/try", &hourly("unused", 1)).await.granted()["permit"].clone();
+    assert_eq!(server.post("/v1/try", &hourly("unused", 1)).await.status, 429);
+    assert_eq!(server.post("/v1/give-back", &json!({ "permit": permit })).await.status, 204);
+    server.post("/v1/try", &hourly("unused", 1)).await.granted();
     server.stop().await;
 }
 

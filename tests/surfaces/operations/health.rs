@@ -4,9 +4,10 @@ use serde_json::json;
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 use tonic::Code;
-use turnstile::api::v1::admin_service_client::AdminServiceClient;
-use turnstile::api::{self, ApiServices, v1};
 use turnstile::{Connection, Node, NodeConfig, RateLimit, Throttler};
+use turnstile_core::wire::v1;
+use turnstile_core::wire::v1::admin_service_client::AdminServiceClient;
+use turnstile_server::api::{self, ApiServices};
 
 use super::cluster::{Cluster, is_up};
 use super::support::{HOUR, SECOND, client, problem_reason};

@@ -139,8 +139,7 @@ impl Port {
 fn tls_connector(ca: &Authority) -> TlsConnector {
     let mut roots = rustls::RootCertStore::empty();
     roots.add(CertificateDer::from_pem_file(ca.file()).unwrap()).unwrap();
-    #[expect(deprecated, reason = "the other provider takes minutes to build")]
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = turnstile_core::security::crypto_provider();
     let config = rustls::ClientConfig::builder_with_provider(provider);
     let config =
         config.with_safe_default_protocol_versions().unwrap().with_root_certificates(roots);

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use tokio::sync::mpsc;
 use tonic::codegen::tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Request};
-use turnstile::api::v1;
 use turnstile::telemetry::{METRICS, Metric, MetricKind};
+use turnstile_core::wire::v1;
 
 use super::cluster::Cluster;
 use super::support::{HOUR, SECOND, Scrape, client, sum};
@@ -51,10 +51,8 @@ async fn the_page_for_operators_lists_exactly_the_metrics_of_a_node() {
 
     let cluster = Cluster::started(1).await;
     let scrape = Scrape::fetch(cluster.addresses[0]).await;
-    let page = get(cluster.addresses[0], "/metrics").await.body;
-    let is_deprecated = |name: &str| page.contains(&format!("# HELP {name} deprecated: "));
     let listed = scrape.kinds.iter().map(|(name, kind)| (name.as_str(), kind.as_str()));
-    let listed: Vec<_> = listed.filter(|(name, _)| !is_deprecated(name)).collect();
+    let listed: Vec<_> = listed.collect();
     let mut expected: Vec<_> =
         METRICS.iter().map(|metric| (metric.name, kind_name(metric))).collect();
     expected.sort_unstable();

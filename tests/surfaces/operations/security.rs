@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use rcgen::date_time_ymd;
 use tokio::io::AsyncReadExt as _;
-use turnstile::api::{ACCESS_RULES, Needed};
 use turnstile::client::Credentials;
 use turnstile::{Connection, RateLimit, Throttler};
+use turnstile_server::api::{ACCESS_RULES, Needed};
 
 use crate::support::{
     Authority, HttpResponse, ServerProcess, TIME_LIMIT, eventually, free_addresses, is_timed,

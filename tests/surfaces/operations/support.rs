@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use tonic::transport::Channel;
-use turnstile::api::v1::throttle_service_client::ThrottleServiceClient;
+use turnstile_core::wire::v1::throttle_service_client::ThrottleServiceClient;
 
 use crate::support::{HttpResponse, connect, get};
 

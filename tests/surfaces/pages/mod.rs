@@ -230,16 +230,6 @@ fn links_lead_to_files_and_headings_that_exist() {
 }
 
 #[test]
-fn the_links_of_releases_lead_to_files_and_headings_that_exist() {
-    for link in include_str!("released_links.txt").lines().filter(|line| !line.starts_with('#')) {
-        let (path, anchor) = link.split_once('#').unzip();
-        let headings = anchors(path.unwrap_or(link));
-        let exists = anchor.is_none_or(|anchor| headings.iter().any(|heading| heading == anchor));
-        assert!(exists, "a release names {link}, so keep that heading");
-    }
-}
-
-#[test]
 fn every_page_of_the_manual_is_reachable_from_the_readme() {
     let mut unreached = all_pages();
     let mut reached = vec!["README.md".to_owned()];

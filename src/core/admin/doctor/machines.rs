@@ -14,11 +14,8 @@ const CLOCK_TOLERANCE: Duration = Duration::from_secs(2);
 const LAST_WEEK: Duration = Duration::from_hours(7 * 24);
 const PARTS_OF_A_LIFE: u32 = 12;
 
-/// An upgrade that has not ended. The first of `nodes` answers, and `former` cannot be examined.
-pub(super) fn of_releases(
-    nodes: &[v1::Examination],
-    former: &[&v1::Unexamined],
-) -> Option<Finding> {
+/// An upgrade that has not ended. The first of `nodes` answers.
+pub(super) fn of_releases(nodes: &[v1::Examination]) -> Option<Finding> {
     let own = nodes.first()?;
     let networks = nodes.iter().filter_map(|node| node.network.as_ref());
     let others: BTreeSet<(&String, &String)> = networks
@@ -26,13 +23,10 @@ pub(super) fn of_releases(
         .filter(|other| other.release != own.release)
         .map(|other| (&other.description, &other.release))
         .collect();
-    let is_named = |node: &String| others.iter().any(|(other, _)| *other == node);
-    let unnamed = former.iter().filter(|peer| !is_named(&peer.description));
-    let unnamed = unnamed.map(|peer| format!("node {} runs a former one", peer.description));
     let differing = others.iter().map(|(node, release)| format!("node {node} runs {release}"));
-    let text = match named(differing.chain(unnamed)) {
+    let text = match named(differing) {
         Some(others) => format!("This node runs release {}, but {others}.", own.release),
-        None if own.is_level_behind => "Some nodes may still run a former release.".to_owned(),
+        None if own.is_level_behind => "Some nodes may still run an older release.".to_owned(),
         None => return None,
     };
     Some(Check::Versions.finds(

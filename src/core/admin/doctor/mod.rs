@@ -24,7 +24,6 @@ pub use self::finding::Finding;
 use self::finding::{Check, Severity};
 use super::{Admin, NotReady};
 use crate::clock::machine_now;
-use crate::engine::base::format::RELEASE;
 use crate::engine::model::grant::NodeId;
 use crate::kubernetes::View;
 use crate::opaque::OpaqueArc;
@@ -184,9 +183,9 @@ impl Admin {
         let nodes = std::slice::from_ref(&own);
         let mut findings = cluster::of_own_view(&own, &condition);
         findings.extend(cluster::of_wait(wait_left, nodes));
-        findings.extend(machines::of_releases(nodes, &[]));
-        // A former release answers no survey, and an outage explains the silence, too.
-        if !own.is_level_behind && condition == Condition::Serving {
+        findings.extend(machines::of_releases(nodes));
+        // An outage explains the silence, too.
+        if condition == Condition::Serving {
             let names = self.parts().names.clone();
             findings.extend(network::of_slow(slow.iter().map(|node| names.describe(*node))));
         }
@@ -240,13 +239,12 @@ fn diagnosis(
     let mut findings = cluster::of_own_view(own, condition);
     let wait_left = fleet.nodes.iter().map(|node| node.wait_left_millis).max().unwrap_or_default();
     findings.extend(cluster::of_wait(Duration::from_millis(wait_left), &fleet.nodes));
-    let (former, slow): (Vec<&v1::Unexamined>, Vec<_>) =
-        fleet.unexamined.iter().partition(|node| node.is_former_release);
     // A node knows no level before it has a cluster.
-    if *condition != Condition::Starting || !former.is_empty() {
-        findings.extend(machines::of_releases(&fleet.nodes, &former));
+    if *condition != Condition::Starting {
+        findings.extend(machines::of_releases(&fleet.nodes));
     }
-    findings.extend(network::of_slow(slow.iter().map(|node| node.description.clone())));
+    let slow = fleet.unexamined.iter().map(|node| node.description.clone());
+    findings.extend(network::of_slow(slow));
     findings.extend(of_fleet(fleet));
     findings.extend(problems_in_kubernetes);
     let affected: Vec<Check> = findings.iter().map(|finding| finding.check).collect();
@@ -294,15 +292,10 @@ fn summary(check: Check, fleet: &v1::ExamineResponse) -> Result<String, &'static
         Check::Clocks => machines::summary_of_clocks(count),
         Check::Certificates => machines::summary_of_certificates(nodes),
         Check::Pauses => examined().map(|_| "Nothing is paused.".to_owned())?,
-        Check::Limits if nodes.iter().any(has_unfinished_search) => {
+        Check::Limits if nodes.iter().any(|node| node.misuses.is_none()) => {
             return Err("A node has not searched all its queues, because that took too long.");
         }
         Check::Limits => ledger::summary_of_policies(examined()?),
         Check::Deploy => ledger::summary_of_deploy(examined()?, nodes),
     })
-}
-
-/// A previous release does not search its queues at all, which the check of versions covers.
-fn has_unfinished_search(node: &v1::Examination) -> bool {
-    node.misuses.is_none() && node.release == RELEASE
 }

@@ -130,9 +130,6 @@ impl NodeCalls {
         change: PauseChange,
     ) -> Result<(), AcquireError> {
         let changed = self.call(COMMIT_TIMEOUT, to_key(key), |channel, key| async move {
-            if !key.scope.is_empty() {
-                super::scope_probe::probe_scopes(channel.clone(), &key.platform).await?;
-            }
             let mut client = AdminServiceClient::new(channel);
             let key = Some(key);
             match change {
@@ -175,14 +172,13 @@ impl NodeCalls {
     }
 
     /// Returns the slot of a grant. Returns `false` if the permit is no longer open.
-    #[expect(deprecated, reason = "nodes of previous releases do not know `GiveBack`")]
-    pub(in crate::client) async fn release(&self, permit: Vec<u8>) -> Result<bool, AcquireError> {
-        let message = v1::ReleaseRequest { permit };
-        let released = self.call(COMMIT_TIMEOUT, message, |channel, message| async move {
-            ThrottleServiceClient::new(channel).release(message).await
+    pub(in crate::client) async fn give_back(&self, permit: Vec<u8>) -> Result<bool, AcquireError> {
+        let message = v1::GiveBackRequest { permit };
+        let returned = self.call(COMMIT_TIMEOUT, message, |channel, message| async move {
+            ThrottleServiceClient::new(channel).give_back(message).await
         });
-        match released.await? {
-            Ok(v1::ReleaseResponse {}) => Ok(true),
+        match returned.await? {
+            Ok(v1::GiveBackResponse {}) => Ok(true),
             Err(status) if status.code() == Code::NotFound => Ok(false),
             Err(status) => Err(to_call_error(&status)),
         }

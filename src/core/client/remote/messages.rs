@@ -39,8 +39,6 @@ pub(super) struct ReceivedGrant {
     /// The request's attempt and queue position. A retry inherits both from the earlier call.
     pub(super) attempt: Option<Attempt>,
     pub(super) queued_at: Timestamp,
-    /// Whether a node of a previous release has ignored the scopes or the tenant of the request.
-    pub(super) ignores_scoping: bool,
 }
 
 /// The answer to an acquire.
@@ -154,9 +152,8 @@ impl ReceivedGrant {
         let owner = (owner_node != 0).then(|| NodeId::new(owner_node));
         let attempt = waiting.request.attempt;
         let queued_at = waiting.queued_at;
-        let ignores_scoping = waiting.request.terms.scoping.is_some() && !grant.is_scoped;
         let token = grant.permit;
-        Ok(Self { grant: summary, session, token, owner, attempt, queued_at, ignores_scoping })
+        Ok(Self { grant: summary, session, token, owner, attempt, queued_at })
     }
 }
 

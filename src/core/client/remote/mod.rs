@@ -29,7 +29,6 @@ mod one_shot;
 mod owner_sessions;
 mod pending;
 mod refusal;
-mod scope_probe;
 mod session;
 mod slot;
 mod stall;
@@ -53,8 +52,6 @@ use self::node::NodeState;
 pub use self::one_shot::{OneShot, OneShotError};
 use self::owner_sessions::OwnerSessions;
 use self::pending::PendingAcquire;
-#[cfg(feature = "cli")]
-pub use self::scope_probe::{probe_scopes, without_scopes};
 use self::session::SessionClient;
 pub(super) use self::slot::RemoteSlot;
 use self::waiting::{ParkedUntil, WaitingAcquire};

@@ -41,11 +41,11 @@ pub(in crate::client) struct NodeAddress {
 /// A node that has accepted a session.
 pub(super) struct OpenSession {
     pub(super) channel: NodeChannel,
-    /// The node's id. Older nodes do not state their id.
+    /// The node's id, if its response has that header.
     pub(super) node: Option<NodeId>,
-    /// Whether the node has promised heartbeats. Older nodes send no heartbeats.
+    /// Whether the node has promised heartbeats.
     pub(super) sends_heartbeats: bool,
-    /// The node's bound on open requests. Older nodes state no bound.
+    /// The node's bound on open requests, if its response has that header.
     pub(super) max_requests: Option<usize>,
     pub(super) responses: Streaming<v1::SessionResponse>,
 }

@@ -96,7 +96,7 @@ impl OneShot {
     /// # Errors
     /// [`AcquireError`] if no node takes it.
     pub async fn give_back(&self, token: Vec<u8>) -> Result<(), AcquireError> {
-        self.remote.calls.release(token).await.map(drop)
+        self.remote.calls.give_back(token).await.map(drop)
     }
 
     /// Waits until the node has read all messages. The permit must be dropped before.

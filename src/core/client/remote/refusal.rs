@@ -11,7 +11,7 @@ use crate::client::{AcquireError, Bound, InvalidInput};
 use crate::engine::model::cost::Cost;
 use crate::engine::model::scope::{ScopeName, Scoping};
 use crate::engine::scheduling::acquire_request::AcquireRequest;
-use crate::wire::limit_details::{OTHER_SCOPE_KEY, SCOPE_KEY, limits_of};
+use crate::wire::limit_details::{SCOPE_KEY, limits_of};
 
 /// The reason of a node that serves, but cannot reach the owner of a connection.
 const OWNER_UNAVAILABLE: &str = "OWNER_UNAVAILABLE";
@@ -36,9 +36,6 @@ pub(super) fn to_acquire_error(
     let ErrorInfo { reason, metadata, .. } = error_info(status);
     let limits = limits_of(status);
     let scope = metadata.get(SCOPE_KEY).and_then(|name| ScopeName::new(name).ok());
-    if let Some((narrow, wide)) = scope.clone().zip(metadata.get(OTHER_SCOPE_KEY)) {
-        return InvalidInput::ScopeOrder { narrow: narrow.into(), wide: wide.clone() }.into();
-    }
     match (reason.as_str(), limits.as_slice()) {
         ("DEADLINE_EXCEEDED", _) => return AcquireError::DeadlineExceeded { waited },
         ("COST_OVER_LIMIT", [limit, ..]) => {
@@ -75,13 +72,6 @@ fn cost_in(request: &AcquireRequest, name: Option<&ScopeName>) -> Cost {
     let mut scopes = Scoping::scopes_of(request.terms.scoping.as_ref()).iter();
     let scope = scopes.find(|scope| Some(scope.name()) == name);
     scope.map_or(request.terms.cost, |scope| scope.cost_of(request.terms.cost))
-}
-
-/// The error for a grant that was charged without the scopes or the tenant of its request.
-pub(super) fn scoping_ignored() -> AcquireError {
-    let message = "the node runs a release that ignores scopes and fairness keys, so its grant \
-                   was given back: upgrade all nodes";
-    AcquireError::UpgradeNeeded { message: message.to_owned() }
 }
 
 /// The error for an answer that breaks the protocol.

@@ -243,15 +243,12 @@ impl ProposerTask {
     async fn submit_batches(&mut self) -> Result<Vec<PendingProposal<Inbox>>, StopReason> {
         let shared = &self.shared;
         let submitter = &self.submitter;
-        // The level that peers report can be forgotten while a batch is in flight.
-        let levels = self.ledger.levels();
         let mut calls = FuturesOrdered::new();
         let mut guards = VecDeque::new();
         loop {
             while let Some(command) = self.batches.next_command() {
                 calls.push_back(submit(submitter, command));
             }
-            let level = *levels.borrow();
             let next_batch = async {
                 tokio::select! {
                     () = shared.until_queued() => {}
@@ -264,7 +261,7 @@ impl ProposerTask {
             let outcome = tokio::select! {
                 biased;
                 Some(outcome) = calls.next() => outcome?,
-                lock = next_batch, if self.batches.may_begin(level) => {
+                lock = next_batch, if self.batches.may_begin() => {
                     self.batches.begin(shared.pending.lock().take_batch());
                     guards.push_back((lock, submitter.stopwatches.batch.start()));
                     continue;

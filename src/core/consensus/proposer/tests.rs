@@ -42,13 +42,13 @@ impl Transport for Leader {
     }
 
     fn level(&self) -> Level {
-        Level::of_pipelining()
+        Level::newest()
     }
 }
 
 async fn upgraded_ledger(clock: Clock) -> StateMachine {
     let machine = open(&Storage::Memory, None, clock).await.unwrap().state_machine;
-    let commands = vec![Command::RaiseLevel { to: Level::of_pipelining() }];
+    let commands = vec![Command::RaiseLevel { to: Level::newest() }];
     let payload = EntryPayload::Normal(LedgerEntry { stamp: LedgerTime::ZERO, commands }.into());
     machine
         .apply_all([Entry { log_id: LogId::new(LeaderId::new(1, 1), 1), payload }])

@@ -27,7 +27,7 @@ pub(super) fn check(directory: &Path) -> Result<Format, StorageError> {
     let path = directory.join(NAME);
     let bytes = match fs::read(&path) {
         Ok(bytes) => bytes,
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Format::OLDEST),
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Format::OLDEST_READ),
         Err(error) => return Err(StorageError::io("read", &path)(error)),
     };
     let text = String::from_utf8_lossy(&bytes);

@@ -214,6 +214,6 @@ fn encode_all<E: serde::Serialize>(
 ) -> Result<Encoded<E>, CodecError> {
     entries
         .into_iter()
-        .map(|entry| codec::encode_commands(&entry).map(|bytes| (entry, bytes.into())))
+        .map(|entry| codec::encode(&entry).map(|bytes| (entry, bytes.into())))
         .collect()
 }

@@ -53,7 +53,7 @@ pub(super) fn complete(directory: &Path) -> Result<(), StorageError> {
         return Ok(());
     }
     let mut names = node_files(directory)?;
-    // A former release knows no retirement, but refuses a log without an identity.
+    // The identity goes first, so that the node never returns with its id but without its log.
     names.sort_by_key(|name| name != SmallFile::Identity.name());
     for name in names {
         let file = directory.join(&name);

@@ -1,8 +1,7 @@
 //! Whether a connection on loopback comes from a process of this process's user.
 //!
 //! TCP has no credentials, but the system knows the users of sockets. Linux tells by netlink, or
-//! else lists them in `/proc`, and other systems have `lsof`. So clients need no token, and those
-//! of former releases keep working.
+//! else lists them in `/proc`, and other systems have `lsof`. So clients need no token.
 //!
 //! Promises: a connection that is not listed counts as that of another user.
 

@@ -13,7 +13,7 @@ use crate::clock;
 use crate::consensus::committer::CommitError;
 use crate::consensus::submitter::Submitter;
 use crate::consensus::{Consensus, begin_cold_start_wait};
-use crate::engine::accounting::ledger::{Command, FileReport, Import, LedgerSnapshot, Level};
+use crate::engine::accounting::ledger::{Command, FileReport, Import, LedgerSnapshot};
 use crate::engine::cluster::healing::Lease;
 use crate::events;
 use crate::kubernetes::Follows;
@@ -24,9 +24,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The pause before a failed read of the checkpoint is retried. If the cluster gave up instead, it
 /// would replace the checkpoint with its empty ledger.
 const RETRY_DELAY: Duration = Duration::from_secs(2);
-
-/// How long a new cluster may take to reach the newest level, which an import needs.
-const LEVEL_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The margins that are subtracted from the time since a checkpoint: 2 s for the offset between two
 /// machines' clocks, and 1/1000 for the difference in their rates.
@@ -158,8 +155,6 @@ async fn restore(
         // A previous leader of this cluster has restored a checkpoint, and then saved this one.
         return Ok(false);
     }
-    let mut levels = consensus.ledger().levels();
-    drop(clock::timeout(LEVEL_TIMEOUT, levels.wait_for(|level| *level == Level::newest())).await);
     let checkpoint = &saver.checkpoints.place;
     let downtime = downtime(&label, clock::wall_now());
     let file = saver.checkpoints.format.declaration(consensus.node());

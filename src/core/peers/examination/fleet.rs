@@ -60,17 +60,13 @@ impl FleetCaller {
         &self,
         node: NodeId,
     ) -> Result<v1::Examination, v1::Unexamined> {
-        let unexamined = |reason: String| v1::Unexamined {
-            node: node.get(),
-            description: self.names.describe(node),
-            // A release that does not know the kind of a call reads it as missing.
-            is_former_release: reason.starts_with("kind:"),
-        };
+        let unexamined =
+            || v1::Unexamined { node: node.get(), description: self.names.describe(node) };
         let before = wall_millis();
         let answer = self.ask(node, v1::ExamineRequest::default(), NODE_TIMEOUT).await;
         let after = wall_millis();
-        let own = answer.and_then(|fleet| fleet.nodes.into_iter().next().ok_or_else(String::new));
-        let mut examination = own.map_err(unexamined)?;
+        let own = answer.ok().and_then(|fleet| fleet.nodes.into_iter().next());
+        let mut examination = own.ok_or_else(unexamined)?;
         // The peer has read its clock at some moment of the call, so a slow call shows no
         // difference.
         let shown = examination.wall_millis;

@@ -8,13 +8,9 @@ use parking_lot::Mutex;
 use crate::clock::machine_now;
 use crate::engine::base::format::RELEASE;
 use crate::engine::model::grant::NodeId;
-use crate::wire::v1;
 
 /// A node that has sent no ping for this long has stopped calling.
 const CALL_LASTS: Duration = Duration::from_secs(3);
-
-/// The release of a node that states none.
-const UNSTATED_RELEASE: &str = "0.1.0";
 
 /// A release's name is cut to this length, because the text comes from another process.
 const MAX_RELEASE_CHARS: usize = 64;
@@ -72,8 +68,7 @@ impl LinkHistory {
         }
     }
 
-    pub(in crate::peers) fn record_release(&self, formats: Option<&v1::Formats>) {
-        let release = formats.map_or(UNSTATED_RELEASE, |formats| formats.release.as_str());
+    pub(in crate::peers) fn record_release(&self, release: &str) {
         self.0.lock().other_release =
             (release != RELEASE).then(|| release.chars().take(MAX_RELEASE_CHARS).collect());
     }

@@ -34,7 +34,7 @@ pub(super) use self::records::PeerRecords;
 use self::waits::{StopWarningLog, describe_probation};
 use super::QUORUM_TIMEOUT;
 use crate::consensus::{Consensus, KeptLedger};
-use crate::engine::accounting::ledger::{LeaderClock, Level};
+use crate::engine::accounting::ledger::LeaderClock;
 use crate::engine::base::time::Timestamp;
 use crate::engine::cluster::healing::{
     HealingStatus, LogPosition, Mandate, Origin, PeerView, Predecessor, RaftStatus, Step,
@@ -409,7 +409,6 @@ impl Healer {
             is_only_voter: replicas.voters.iter().eq([&own])
                 && replicas.learners.iter().all(|learner| self.links.is_present(*learner)),
             is_new: ledger.is_new(),
-            may_delay: ledger.level() >= Level::of_heal_delay(),
             is_successor: ledger.is_just_inherited(),
             needs_probation: self.config.has_cold_start_wait
                 && LeaderClock::has_not_begun(ledger.newest_stamp().0)

@@ -86,13 +86,7 @@ async fn start(mut config: NodeConfig) -> Parts {
     .unwrap();
     let stopped = watch::Sender::new(None);
     let sessions = crate::peers::PeerSessions::none();
-    let route = Route {
-        owners: owners.handle(),
-        ring,
-        sessions,
-        proposer,
-        level: submitter.cluster_level().clone(),
-    };
+    let route = Route { owners: owners.handle(), ring, sessions, proposer };
     let router = Router::new(route, stopped.subscribe(), Default::default(), clock, max_in_flight);
     let proposals: Pin<Box<dyn Future<Output = StopReason> + Send>> = Box::pin(proposals);
     Parts {

@@ -2,7 +2,6 @@
 
 use serde::Serialize;
 
-use super::deprecated::FormerConnectionFields;
 use super::holder::JsonHolder;
 use super::queue::JsonCause;
 use super::{JsonBlocker, JsonLimit, JsonPolicy};
@@ -42,8 +41,6 @@ pub struct JsonConnection {
     /// Id of the node that owns the connection.
     owner: String,
     /// Name of that node. `null` if it is not known.
-    // Not required, because former nodes do not send it.
-    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
     owner_name: Option<String>,
     /// Total number of waiting requests.
     waiters: usize,
@@ -63,28 +60,19 @@ pub struct JsonConnection {
     /// The largest shares of these clients, at most 100, in descending order.
     shares: Vec<JsonClientShare>,
     /// Number of scopes that the owner has in memory. 0 in lists.
-    // Not required, because former nodes do not send it.
-    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
     scope_count: usize,
     /// Number of tenants with waiting requests. 0 in lists.
-    // Not required, because former nodes do not send it.
-    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
     tenant_count: usize,
     /// The scopes that block the most requests, at most 20, in descending order. Empty in lists.
-    // Not required, because former nodes do not send it.
-    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
     blocking_scopes: Vec<JsonBlockingScope>,
     /// The calls that hold concurrency slots: at most 100 of the connection or scope, then at most
     /// 10 of each scope that blocks requests. Each of these groups begins with the oldest call. Not
-    /// set in lists, while a previous release takes part, and if the owner has not answered in
-    /// time.
+    /// set in lists, and if the owner has not answered in time.
     #[serde(skip_serializing_if = "Option::is_none")]
     holders: Option<Vec<JsonHolder>>,
     /// The operator's limits that apply. Not set if there are none, and in lists.
     #[serde(skip_serializing_if = "Option::is_none")]
     policy: Option<JsonPolicy>,
-    #[serde(flatten)]
-    former: FormerConnectionFields,
 }
 
 /// A scope for which requests wait.
@@ -207,14 +195,12 @@ pub struct JsonExplanation {
     waited_seconds: f64,
     /// Number of deferred requests ahead. They are not in `position` and `ahead`, because they are
     /// skipped while they are away.
-    // Not required, because former nodes do not send it. schemars does not call the function.
-    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
     deferred_ahead: usize,
     /// What blocks the request. If it names a scope, `position` and `ahead` are those within that
-    /// scope. With fair turns they are estimates. Former nodes do not send it.
+    /// scope. With fair turns they are estimates.
     #[serde(skip_serializing_if = "Option::is_none")]
     blocked_by: Option<JsonBlocker>,
-    /// Why the request waits, in more detail. Former nodes do not send it.
+    /// Why the request waits, in more detail.
     #[serde(skip_serializing_if = "Option::is_none")]
     cause: Option<JsonCause>,
 }
@@ -240,7 +226,7 @@ impl JsonConnections {
 impl JsonConnection {
     /// Sets the operator's limits that apply to the connection, if there are any.
     pub fn with_policy(self, policy: Option<JsonPolicy>) -> Self {
-        Self { policy: policy.clone(), former: FormerConnectionFields { policy }, ..self }
+        Self { policy, ..self }
     }
 
     /// Sets the name of the owner, if that is known.
@@ -298,7 +284,6 @@ impl From<&(NodeId, ConnectionReport)> for JsonConnection {
                 .collect(),
             holders: None,
             policy: None,
-            former: FormerConnectionFields::default(),
         }
     }
 }

@@ -4,7 +4,6 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::Serialize;
 
-use super::deprecated::FormerGrantFields;
 use super::value::in_seconds;
 use crate::wire::v1;
 
@@ -44,13 +43,10 @@ pub struct JsonGrant {
     /// generations do not compare. It is text of 16 hexadecimal digits, because JSON numbers hold
     /// only 53 bits.
     owner_generation: String,
-    #[serde(flatten)]
-    former: FormerGrantFields,
 }
 
 impl From<&v1::Grant> for JsonGrant {
     fn from(grant: &v1::Grant) -> Self {
-        let owner_generation = format!("{:016x}", grant.owner_generation);
         Self {
             granted: true,
             permit: URL_SAFE_NO_PAD.encode(&grant.permit),
@@ -61,8 +57,7 @@ impl From<&v1::Grant> for JsonGrant {
             wants_readings: grant.wants_readings,
             arrival: grant.arrival,
             grant_number: grant.grant_number,
-            owner_generation: owner_generation.clone(),
-            former: FormerGrantFields { grant_number: grant.grant_number, owner_generation },
+            owner_generation: format!("{:016x}", grant.owner_generation),
         }
     }
 }

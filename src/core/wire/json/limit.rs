@@ -187,7 +187,7 @@ pub struct JsonPolicySet {
     /// True if the pattern had other limits before.
     pub has_replaced: bool,
     /// Number of known connections that the pattern matches, or of scopes if it has a scope. Not
-    /// set for a resource, while a previous release takes part, or if counting has taken too long.
+    /// set for a resource, or if counting has taken too long.
     #[serde(skip_serializing_if = "Option::is_none")]
     matched: Option<u64>,
     /// Limits that the callers of these have stated, and that no longer apply. A few of each kind.

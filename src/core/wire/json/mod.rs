@@ -7,7 +7,6 @@
 
 mod blocker;
 mod connection;
-mod deprecated;
 mod grant;
 mod holder;
 mod limit;
@@ -19,7 +18,6 @@ pub mod value;
 
 pub use self::blocker::JsonBlocker;
 pub use self::connection::{JsonConnection, JsonConnections, JsonExplanation};
-pub use self::deprecated::FormerReconciledFields;
 pub use self::grant::JsonGrant;
 pub use self::limit::{JsonLimit, JsonPolicies, JsonPolicy, JsonPolicySet};
 pub use self::queue::JsonQueue;

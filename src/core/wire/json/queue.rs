@@ -58,8 +58,6 @@ struct JsonWaiter {
     cause: JsonCause,
     /// Probable time until its grant, if no more urgent request arrives. `null` if that is not
     /// known, as during a pause without an end, and after the first 100 requests of a page.
-    // Not required, because former nodes do not send it.
-    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
     estimated_wait_seconds: Option<f64>,
 }
 

@@ -2,7 +2,6 @@
 
 use serde::Serialize;
 
-use super::deprecated::{FormerPeerFields, FormerStatusFields};
 use super::value::in_seconds;
 use crate::wire::v1;
 
@@ -13,7 +12,7 @@ use crate::wire::v1;
 pub struct JsonStatus {
     /// Id of the node that answers: 16 hexadecimal digits.
     node: String,
-    /// Name of this node, by default that of its host or pod. `null` for a previous release.
+    /// Name of this node, by default that of its host or pod.
     name: Option<String>,
     /// Id of the cluster: 32 hexadecimal digits.
     cluster: String,
@@ -58,11 +57,7 @@ pub struct JsonStatus {
     peers: Vec<JsonPeer>,
     /// The nodes that this one has seen leave the ring, and that have not returned: those of the
     /// last hour, and those that are still replicas. At most 5, the latest first.
-    // Not required, because former nodes do not send it.
-    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
     exits: Vec<JsonExit>,
-    #[serde(flatten)]
-    former: FormerStatusFields,
 }
 
 /// A node that no longer owns connections.
@@ -72,7 +67,7 @@ pub struct JsonStatus {
 struct JsonExit {
     /// Id of the node.
     node: String,
-    /// Its name. `null` if it has never answered, or its release has no names.
+    /// Its name. `null` if it has never answered.
     name: Option<String>,
     /// Time since it left the ring.
     seconds_ago: f64,
@@ -90,7 +85,7 @@ struct JsonPeer {
     address: String,
     /// Id of the node that last answered at this address. `null` if none has.
     node: Option<String>,
-    /// Name of that node. `null` if none has answered, or its release has no names.
+    /// Name of that node. `null` if none has answered.
     name: Option<String>,
     /// Time since the last answer. `null` if there was none.
     silent_for_seconds: Option<f64>,
@@ -98,8 +93,6 @@ struct JsonPeer {
     round_trip_seconds: Option<f64>,
     /// Error message of the last failed call. `null` if the node answers.
     last_error: Option<String>,
-    #[serde(flatten)]
-    former: FormerPeerFields,
 }
 
 impl From<v1::GetStatusResponse> for JsonStatus {
@@ -121,7 +114,7 @@ impl From<v1::GetStatusResponse> for JsonStatus {
             is_leader: status.is_leader,
             since_quorum_seconds: status.since_quorum.map(in_seconds),
             voters: status.voters,
-            learners: status.learners.clone(),
+            learners: status.learners,
             members: status.members,
             last_log_index: status.last_log_index,
             applied_index: status.applied_index,
@@ -132,10 +125,6 @@ impl From<v1::GetStatusResponse> for JsonStatus {
             waiters: status.waiters,
             peers: status.peers.into_iter().map(JsonPeer::from).collect(),
             exits: status.exits.into_iter().map(JsonExit::from).collect(),
-            former: FormerStatusFields {
-                learners: status.learners,
-                active_keys: status.active_keys,
-            },
         }
     }
 }
@@ -163,8 +152,7 @@ impl From<v1::Peer> for JsonPeer {
             name: peer.name,
             silent_for_seconds: peer.silent_for.map(in_seconds),
             round_trip_seconds: peer.round_trip.map(in_seconds),
-            last_error: peer.last_error.clone(),
-            former: FormerPeerFields { last_error: peer.last_error },
+            last_error: peer.last_error,
         }
     }
 }

@@ -258,7 +258,7 @@ pub enum Action {
     Slots {
         /// Slots that this owner charged but handed to no request.
         returns: Vec<SlotReturn>,
-        /// Takes the role of `reports` in a ledger of a level up to 11.
+        /// Takes the role of `reports` in stored logs of the levels up to 11.
         starts: Vec<ChargeStart>,
         /// The slots to charge, if any.
         demand: Option<Demand>,
@@ -279,49 +279,6 @@ pub enum Action {
         )
     )]
     Scoped(Box<ScopedSlots>),
-}
-
-impl Action {
-    /// Converts the reports into starts of whole charges, for a ledger whose level supports no
-    /// other reports.
-    pub fn report_whole_charges(&mut self) {
-        let convert = |reports: &mut Vec<CallsReport>, starts: &mut Vec<ChargeStart>| {
-            starts.extend(reports.drain(..).flat_map(ChargeStart::of_report));
-        };
-        match self {
-            Self::Slots { reports, starts, .. } => convert(reports, starts),
-            Self::Scoped(slots) => {
-                convert(&mut slots.reports, &mut slots.starts);
-                for scope in &mut slots.scopes {
-                    convert(&mut scope.reports, &mut scope.starts);
-                }
-            }
-            Self::Adjust(_) | Self::Lease(_) => {}
-        }
-    }
-
-    /// Leaves out the reports of [`Delayed`] calls, for a ledger whose level does not support them.
-    pub fn remove_delayed_calls(&mut self) {
-        let (own, scopes) = match self {
-            Self::Slots { starts, .. } => (starts, &mut [][..]),
-            Self::Scoped(slots) => (&mut slots.starts, slots.scopes.as_mut_slice()),
-            Self::Adjust(_) | Self::Lease(_) => return,
-        };
-        for starts in scopes.iter_mut().map(|scope| &mut scope.starts).chain([own]) {
-            starts.retain(|start| start.delayed.is_none());
-        }
-    }
-
-    /// Removes the parts of budgets that level 10 cannot store. A ledger of that level grants
-    /// nothing beyond a limit's count.
-    pub fn fit_budgets_to_level_10(&mut self) {
-        let Self::Scoped(slots) = self else { return };
-        for budgets in
-            slots.scopes.iter_mut().map(|scope| &mut scope.budgets).chain([&mut slots.budgets])
-        {
-            budgets.retain_mut(|(_, budget)| budget.fit_to_level_10());
-        }
-    }
 }
 
 impl Action {
@@ -377,8 +334,8 @@ pub enum Adjustment {
         )
     )]
     Renew(HoldId),
-    /// Counts a charge of the previous owner for longer, because its calls were slow. Only nodes of
-    /// release 0.4.0 send this.
+    /// Counts a charge of the previous owner for longer, because its calls were slow. Only stored
+    /// logs of level 11 have this.
     #[cfg_attr(
         feature = "serde",
         serde(
@@ -495,15 +452,6 @@ pub struct ChargeStart {
 }
 
 impl ChargeStart {
-    /// Converts a report into starts. Only the last report of a charge yields any.
-    fn of_report(report: CallsReport) -> impl Iterator<Item = Self> {
-        let CallsReport { charge, age, returned, excess, unreported } = report;
-        let whole = Self { charge, age: age.min(charge.delivery), returned, delayed: None };
-        let delayed = Self { delayed: Some(Delayed { cost: Cost::MAX, excess }), ..whole };
-        let delayed = (returned.is_some() && !excess.is_zero()).then_some(delayed);
-        [whole].into_iter().chain(delayed).filter(move |_| unreported == Cost::ZERO)
-    }
-
     /// Applies this report to the charge in `limiter`.
     #[inline]
     pub(crate) fn apply_to(&self, limiter: &mut Limiter) {

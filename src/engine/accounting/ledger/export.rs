@@ -8,7 +8,6 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use super::account::Account;
-use super::level::Level;
 use super::setting::{Setting, Subject};
 use super::snapshot::LedgerSnapshot;
 use crate::accounting::limiter::LimitCharges;
@@ -161,10 +160,7 @@ impl LedgerSnapshot {
         if let Some(calendar) = self.head.policies.calendar().filter(has_quota) {
             limiter.to_mut().follow(calendar);
         }
-        let mut charges = limiter.export(self.head.now, min_window);
-        if self.head.level < Level::of_standings() {
-            charges = charges.into_iter().filter_map(LimitCharges::without_standing).collect();
-        }
+        let charges = limiter.export(self.head.now, min_window);
         (!charges.is_empty()).then(|| StateEntry::Charges(key.clone(), charges))
     }
 

@@ -50,6 +50,7 @@ pub struct FileReport {
     /// The node's wall clock: the time since 1970.
     pub wall_clock: Duration,
     /// Whether the node has set these settings by commands, before the level allowed a report.
+    /// Only stored logs have such reports.
     #[cfg_attr(feature = "serde", serde(with = "Since::<15>"))]
     pub follows_commands: bool,
 }

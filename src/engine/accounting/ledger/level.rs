@@ -4,6 +4,9 @@
 //! keeps the rules of all earlier levels. An entry of the log raises the level once all replicas
 //! know the new one. Until then, nodes of both versions apply entries in the same way.
 //!
+//! A node serves only from [`Level::OLDEST_SERVED`] on. The rules of older levels exist to replay
+//! stored logs, so that all replicas get the same ledger from them.
+//!
 //! Each level has a [`Format`] of its own: level 1 has format 8, level 2 has format 9, and so on.
 
 use std::fmt;
@@ -11,7 +14,6 @@ use std::fmt;
 use thiserror::Error;
 
 use crate::base::format::{Format, RELEASE};
-use crate::model::rate::RateLimit;
 
 /// The format of [`Level::FIRST`].
 const FIRST_FORMAT: Format = Format::new(8);
@@ -58,8 +60,11 @@ pub struct UpgradeNeeded {
 }
 
 impl Level {
-    /// The level of a new ledger.
+    /// The level of an empty ledger, which the first entry raises.
     pub const FIRST: Self = Self(1);
+
+    /// The oldest level at which a node grants slots.
+    pub const OLDEST_SERVED: Self = Self::of(Format::OLDEST_WRITTEN);
 
     /// The newest level that this version knows.
     #[must_use]
@@ -69,8 +74,8 @@ impl Level {
 
     /// The first level at which nodes may write `format`.
     #[must_use]
-    pub fn of(format: Format) -> Self {
-        Self(Self::FIRST.0 + u32::from(format.get().saturating_sub(FIRST_FORMAT.get())))
+    pub const fn of(format: Format) -> Self {
+        Self(Self::FIRST.0 + format.get().saturating_sub(FIRST_FORMAT.get()) as u32)
     }
 
     /// The newest format that nodes may write at this level.
@@ -78,61 +83,6 @@ impl Level {
     pub fn format(self) -> Format {
         let later = u8::try_from(self.0.saturating_sub(Self::FIRST.0)).unwrap_or(u8::MAX);
         Format::new(FIRST_FORMAT.get().saturating_add(later))
-    }
-
-    /// The level from which a connection can be reset.
-    #[must_use]
-    pub fn of_resets() -> Self {
-        Self::of(Format::new(11))
-    }
-
-    /// The level from which limits may have an [`Issuer`](crate::model::rate::Issuer).
-    #[must_use]
-    pub fn of_issuers() -> Self {
-        Self::of(Format::new(11))
-    }
-
-    /// The level from which limits may have headroom, and calls count by their duration.
-    #[must_use]
-    pub fn of_headroom() -> Self {
-        Self::of(Format::new(11))
-    }
-
-    /// The level from which delayed calls count for longer than the rest of their charge.
-    #[must_use]
-    pub fn of_delayed_calls() -> Self {
-        Self::of(Format::new(18))
-    }
-
-    /// The level from which the definition of an upstream may have routes.
-    #[must_use]
-    pub fn of_routes() -> Self {
-        Self::of(Format::new(11))
-    }
-
-    /// The level from which there are scopes and fair turns.
-    #[must_use]
-    pub fn of_scopes() -> Self {
-        Self::of(Format::new(12))
-    }
-
-    /// The level from which there are limits on concurrent calls, calendar quotas, and windows of
-    /// more than 7 days.
-    #[must_use]
-    pub fn of_limit_kinds() -> Self {
-        Self::of(Format::new(13))
-    }
-
-    /// The level from which every successor waits out the delay of healing.
-    #[must_use]
-    pub fn of_heal_delay() -> Self {
-        Self::of(Format::new(14))
-    }
-
-    /// The level from which owners list their waiters, and answer the surveys of the web UI.
-    #[must_use]
-    pub fn of_surveys() -> Self {
-        Self::of(Format::new(13))
     }
 
     /// The level from which limiters follow their [newest rules].
@@ -143,42 +93,15 @@ impl Level {
         Self::of(Format::new(14))
     }
 
-    /// The level from which exports state for how long each limit applies, and replicas report
-    /// which connections a policy affects.
+    /// The level from which an import counts the connections that the ledger has already.
     #[must_use]
     pub fn of_standings() -> Self {
         Self::of(Format::new(15))
     }
 
-    /// The level from which owners report the holders of concurrency slots, when their waiters may
-    /// start, and why nodes have left.
-    #[must_use]
-    pub fn of_holders() -> Self {
-        Self::of(Format::new(16))
-    }
-
-    /// The level from which limits may follow their platforms.
-    #[must_use]
-    pub fn of_following() -> Self {
-        Self::of(Format::new(17))
-    }
-
-    /// The level from which a remainder admits calls beyond the count, and ignored readings are
-    /// stored.
-    #[must_use]
-    pub fn of_remainders() -> Self {
-        Self::of(Format::new(18))
-    }
-
     /// The level from which a hold is renewed in all of its accounts or in none.
     #[must_use]
     pub fn of_atomic_renewals() -> Self {
-        Self::of(Format::new(18))
-    }
-
-    /// The level from which a member may have several batches in flight.
-    #[must_use]
-    pub fn of_pipelining() -> Self {
         Self::of(Format::new(18))
     }
 
@@ -192,17 +115,6 @@ impl Level {
     #[must_use]
     pub fn of_call_reports() -> Self {
         Self::of(Format::new(19))
-    }
-
-    /// The first level at which all nodes understand these limits.
-    #[must_use]
-    #[inline]
-    pub fn of_limits<'a>(limits: impl IntoIterator<Item = &'a RateLimit>) -> Self {
-        let of_new = |limit: &RateLimit| {
-            if limit.is_following() { Self::of_following() } else { Self::of_limit_kinds() }
-        };
-        let new = limits.into_iter().filter(|limit| !limit.is_known_to_former_releases());
-        new.map(of_new).max().unwrap_or(Self::FIRST)
     }
 
     /// The level with this number, but at least [`Level::FIRST`].

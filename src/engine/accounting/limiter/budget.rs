@@ -114,12 +114,6 @@ impl Budget {
         self.authority != Authority::Absent
     }
 
-    /// Removes what level 10 cannot store. Returns whether anything is left.
-    pub(crate) fn fit_to_level_10(&mut self) -> bool {
-        self.ignored.clear();
-        std::mem::take(&mut self.authority) != Authority::Absent
-    }
-
     /// Whether the last reading of a window has shown calls of other programs.
     pub(crate) const fn is_shared(&self) -> bool {
         matches!(self.capacity, Capacity::Window { others: 1.., .. })

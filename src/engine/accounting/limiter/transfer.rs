@@ -225,20 +225,6 @@ impl Counted {
 }
 
 impl LimitCharges {
-    /// The charges as a previous release exports them. `None` if that release would leave them out.
-    #[must_use]
-    pub fn without_standing(mut self) -> Option<Self> {
-        // Without its standing, a lapsed limit would apply again.
-        let has_lapsed = self.has_lapsed();
-        self.standing = None;
-        if self.limit.is_concurrent() {
-            let amount = self.counted.iter().fold(0, |sum, units| units.amount.saturating_add(sum));
-            let last = self.counted.pop();
-            self.counted = Vec::from_iter(last.map(|last| Counted { amount, ..last }));
-        }
-        (!self.counted.is_empty() && !has_lapsed).then_some(self)
-    }
-
     /// The charges as they would have been exported this much later.
     #[must_use]
     pub fn after(mut self, span: Duration) -> Self {

@@ -2,7 +2,7 @@
 //!
 //! The encoding has no tags, so each added field or variant makes a new format. The addition is
 //! marked with [`Since`], and one type then reads and writes every format from
-//! [`Format::OLDEST`] on:
+//! [`Format::OLDEST_READ`] on:
 //!
 //! ```text
 //! #[serde(with = "Since::<18>")]                       a new field
@@ -13,8 +13,8 @@
 //! Ticket(Ticket),
 //! ```
 //!
-//! A value is written in the oldest format that can hold it. So a previous release can read all
-//! that a node writes until something new is used, and the ledger's
+//! A value is written in [`Format::OLDEST_WRITTEN`] unless it needs a newer format. So the previous
+//! release can read all that a node writes until something new is used, and the ledger's
 //! [`Level`](crate::accounting::ledger::Level) decides from when on that is allowed.
 
 #[cfg(feature = "serde")]
@@ -48,8 +48,11 @@ const RELEASES: [(Format, &str); 13] = [
 ];
 
 impl Format {
-    /// The oldest format that today's types read and write. Older data directories are migrated.
-    pub const OLDEST: Self = Self(8);
+    /// The oldest format that today's types read. Older data directories are migrated.
+    pub const OLDEST_READ: Self = Self(8);
+
+    /// The oldest format that a node stores or sends. Its peers must know this format.
+    pub const OLDEST_WRITTEN: Self = Self(19);
 
     /// The newest format that this release knows.
     pub const NEWEST: Self = {
@@ -69,10 +72,10 @@ impl Format {
         self.0
     }
 
-    /// Whether today's types read and write this format.
+    /// Whether today's types read this format.
     #[must_use]
     pub fn is_supported(self) -> bool {
-        (Self::OLDEST..=Self::NEWEST).contains(&self)
+        (Self::OLDEST_READ..=Self::NEWEST).contains(&self)
     }
 
     /// The first release that wrote this format. `None` if this release knows of none.

@@ -14,7 +14,7 @@ const NONE_APPLIED: Format = Format(u8::MAX);
 
 thread_local! {
     /// The format in use, and the oldest one that can hold what was serialized so far.
-    static FORMATS: Cell<(Format, Format)> = const { Cell::new((NONE_APPLIED, Format::OLDEST)) };
+    static FORMATS: Cell<(Format, Format)> = const { Cell::new((NONE_APPLIED, Format::OLDEST_READ)) };
 }
 
 /// Marks a field or a variant that exists from the format `FORMAT` on.
@@ -52,15 +52,9 @@ impl<const FORMAT: u8> Since<FORMAT> {
         content: &T,
         serializer: S,
     ) -> Result<S::Ok, S::Error> {
-        Self::require();
-        Self::write(content, serializer)
-    }
-
-    /// Notes that the value which is being serialized needs the format `FORMAT`. For a value of a
-    /// previous type that previous releases would refuse.
-    pub fn require() {
         let (in_use, needed) = FORMATS.get();
         FORMATS.set((in_use, needed.max(Format(FORMAT))));
+        Self::write(content, serializer)
     }
 
     /// Deserializes a field or the content of a variant.
@@ -142,7 +136,7 @@ impl Format {
     /// Runs `work`, which serializes or deserializes in this format. Also returns the oldest format
     /// that can hold all that it has serialized. If that one is newer, its output is incomplete.
     pub fn apply<T>(self, work: impl FnOnce() -> T) -> (T, Self) {
-        let outer = FORMATS.replace((self, Self::OLDEST));
+        let outer = FORMATS.replace((self, Self::OLDEST_READ));
         let result = work();
         (result, FORMATS.replace(outer).1)
     }

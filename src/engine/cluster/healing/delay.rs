@@ -8,9 +8,7 @@
 
 use std::time::Duration;
 
-use super::{
-    LEAVE_VALIDITY, MAX_ANSWER_AGE, MandateState, PING_VALIDITY, PeerView, RaftStatus, Report,
-};
+use super::{LEAVE_VALIDITY, MAX_ANSWER_AGE, MandateState, PING_VALIDITY, PeerView, Report};
 use crate::base::time::Timestamp;
 
 /// The history that decides whether a node may use the delay.
@@ -72,11 +70,11 @@ impl Delay {
 }
 
 /// The shortest delay of all nodes that may be running. Any such node could become the successor,
-/// and would wait only for its own delay. Older releases report no delay, which counts as zero.
-pub(super) fn agreed<A: Ord>(view: &PeerView<'_, A>, raft: RaftStatus) -> Duration {
+/// and would wait only for its own delay. A node that does not heal reports zero.
+pub(super) fn agreed<A: Ord>(view: &PeerView<'_, A>) -> Duration {
     let may_run = |address: &&A| !view.has_left(address) && !view.has_refused(address);
     let answers = view.contacts.keys().filter(may_run).filter_map(|address| view.answer(address));
-    let own = if raft.may_delay { view.own.healing.delay } else { Duration::ZERO };
+    let own = view.own.healing.delay;
     answers.map(|answer| answer.report.healing.delay).fold(own, Duration::min)
 }
 

@@ -163,7 +163,7 @@ impl<A: Ord + Clone> Mandate<A> {
             // Another cluster has written the Lease, and may have just begun to grant.
             self.wait = Wait::new();
         }
-        let agreed = delay::agreed(view, raft);
+        let agreed = delay::agreed(view);
         let delay = self.delay.usable(view, agreed);
         if !raft.is_replica {
             self.state = MandateState::Awaited;

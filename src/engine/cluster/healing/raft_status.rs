@@ -18,8 +18,6 @@ pub struct RaftStatus {
     /// Whether the cold-start wait may have to outlast an unknown previous cluster. True while
     /// ledger time has not advanced since the ledger was empty, unless such a cluster is ruled out.
     pub needs_probation: bool,
-    /// Whether the ledger's compatibility level guarantees that all nodes wait out the delay.
-    pub may_delay: bool,
     /// Whether the records come from Kubernetes, so that the cluster must take the Lease.
     pub needs_lease: bool,
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{LONGEST_PREVIOUS_WINDOW, RateLimit};
+use super::RateLimit;
 #[cfg(feature = "serde")]
 use crate::base::format::Since;
 use crate::model::calendar::{Cycle, Period, TimeZone};
@@ -107,13 +107,6 @@ impl RateLimit {
         matches!(self.kind, Kind::Window | Kind::FollowingWindow(_))
     }
 
-    /// Whether release 0.1.0 has limits like this one.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn is_known_to_former_releases(&self) -> bool {
-        matches!(self.kind, Kind::Window) && self.window() <= LONGEST_PREVIOUS_WINDOW
-    }
-
     /// The part of a cost that this limit counts. A concurrency limit counts holds instead.
     pub(crate) const fn amount_of(&self, cost: Cost) -> u64 {
         if self.is_concurrent() { 0 } else { cost.along(self.dimension) }
@@ -129,17 +122,4 @@ impl RateLimit {
         };
         InvalidInput::NotForKind { option, kind }
     }
-}
-
-/// Serializes a window, and keeps a long window out of a cluster in which a previous release may
-/// run.
-#[cfg(feature = "serde")]
-pub(super) fn serialize_window<S: serde::Serializer>(
-    window: &crate::base::time::Nanos,
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
-    if window.get() > LONGEST_PREVIOUS_WINDOW {
-        Since::<13>::require();
-    }
-    serde::Serialize::serialize(window, serializer)
 }

@@ -4,7 +4,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::{Issuer, MAX_LIMITS, RateLimit, following};
-use crate::model::headroom::PackedHeadroom;
 use crate::model::invalid::InvalidInput;
 
 /// The limits of one connection: 1 to [`MAX_LIMITS`], sorted, without duplicates. All of these
@@ -53,14 +52,6 @@ impl Limits {
     #[doc(hidden)]
     pub fn have_headroom(&self) -> bool {
         self.iter().any(|limit| limit.headroom().is_some())
-    }
-
-    /// The same limits without their headroom.
-    #[doc(hidden)]
-    pub fn without_headroom(&self) -> Self {
-        let plain =
-            self.iter().map(|limit| RateLimit { headroom: PackedHeadroom::default(), ..*limit });
-        Self::new(plain).unwrap_or_else(|_| self.clone())
     }
 
     /// The issuer of these limits, if all limits have the same issuer.

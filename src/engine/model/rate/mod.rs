@@ -30,9 +30,6 @@ pub use crate::model::niceness::Niceness;
 pub const WINDOW_RANGE: std::ops::RangeInclusive<Duration> =
     Duration::from_millis(1)..=Duration::from_hours(366 * 24);
 
-/// The longest window that release 0.1.0 accepts.
-pub const LONGEST_PREVIOUS_WINDOW: Duration = Duration::from_hours(7 * 24);
-
 /// The delivery bound of a calendar quota. The bound is short, because a call this close to the end
 /// of a period counts in both periods.
 const CALENDAR_DELIVERY: Duration = Duration::from_secs(1);
@@ -52,7 +49,6 @@ pub const MAX_MARGIN: Duration = Duration::from_secs(60);
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct RateLimit {
     request_count: NonZeroU32,
-    #[cfg_attr(feature = "serde", serde(serialize_with = "kind::serialize_window"))]
     window: Nanos,
     dimension: Dimension,
     delivery: Option<Margin>,

@@ -17,9 +17,7 @@ use std::num::NonZeroU64;
 use std::time::Duration;
 
 pub use self::pacer::{CommitPacer, MAX_COMMIT_INTERVAL};
-use crate::accounting::ledger::{
-    Batch, BatchNumber, Command, CommandOutcome, Level, Proposal, Verdict,
-};
+use crate::accounting::ledger::{Batch, BatchNumber, Command, CommandOutcome, Proposal, Verdict};
 use crate::base::fault::Fault;
 use crate::base::time::Timestamp;
 use crate::model::grant::{Epoch, Incarnation, LogIndex, ShardCount};
@@ -175,14 +173,12 @@ impl<I> Batches<I> {
         !self.in_flight.is_empty()
     }
 
-    /// Whether another batch may begin, in a cluster at this level.
+    /// Whether another batch may begin.
     #[must_use]
-    pub fn may_begin(&self, level: Level) -> bool {
+    pub fn may_begin(&self) -> bool {
         let proposals = self.last_answered + self.in_flight.iter().map(Vec::len).sum::<usize>();
         self.in_flight.is_empty()
-            || level >= Level::of_pipelining()
-                && self.in_flight.len() < MAX_BATCHES_IN_FLIGHT
-                && proposals < MAX_PIPELINED_PROPOSALS
+            || self.in_flight.len() < MAX_BATCHES_IN_FLIGHT && proposals < MAX_PIPELINED_PROPOSALS
     }
 
     /// Whether `ring` is newer than the node's join, and does not contain the node.
@@ -194,7 +190,7 @@ impl<I> Batches<I> {
     /// Begins the next batch, if [`Self::may_begin`] allows that. An empty batch finds out whether
     /// the node is still a member.
     pub fn begin(&mut self, batch: Vec<PendingProposal<I>>) {
-        debug_assert!(self.may_begin(Level::newest()), "too many batches are in flight");
+        debug_assert!(self.may_begin(), "too many batches are in flight");
         self.in_flight.push_back(batch);
     }
 

@@ -105,21 +105,19 @@ fn batches_are_pipelined_and_sent_again_from_the_oldest() {
 }
 
 #[test]
-fn the_pipeline_is_bounded_and_needs_its_level() {
-    let old = Level::FIRST;
-    let new = Level::of_pipelining();
-    for (level, size, expected) in [(old, 1, 1), (new, 1, 8), (new, 20, 2), (new, 500, 1)] {
+fn the_pipeline_is_bounded() {
+    for (size, expected) in [(1, 8), (20, 2), (500, 1)] {
         let mut batches = joined();
-        while batches.may_begin(level) {
+        while batches.may_begin() {
             batches.begin(vec![pending("a", 1); size]);
         }
-        assert_eq!(batches.in_flight.len(), expected, "batches of {size} at level {level}");
+        assert_eq!(batches.in_flight.len(), expected, "batches of {size}");
     }
     let mut busy = joined();
     busy.begin(vec![pending("a", 1); 500]);
     busy.on_outcome(CommandOutcome::Verdicts(vec![Verdict::Moved { epoch: epoch(5) }; 500]));
     busy.begin(vec![pending("a", 1)]);
-    assert!(!busy.may_begin(new));
+    assert!(!busy.may_begin());
 }
 
 #[test]

@@ -69,7 +69,7 @@ pub struct RoutedAcquire {
     /// Start of the wait by the router's clock. Set only if the acquire has already waited at an
     /// earlier owner.
     pub began_at: Option<Timestamp>,
-    /// The time by which the request ranks, by the router's clock. Routers up to 0.4.0 send none.
+    /// The time by which the request ranks, by the router's clock.
     pub ranks_by: Option<Timestamp>,
     /// How much longer the caller waits.
     pub patience: PatienceLeft,

@@ -192,14 +192,6 @@ pub enum Refusal {
         /// The scope that this concerns. `None` for the connection.
         scope: Option<ScopeName>,
     },
-    /// The request lists two scopes in another order than other callers. Only an owner of release
-    /// 0.2.0 refuses this.
-    ScopeOrder {
-        /// The scope that the request lists first.
-        narrow: ScopeName,
-        /// The scope that the request lists after it.
-        wide: ScopeName,
-    },
     /// The request id belongs to a request with other arguments.
     RequestIdReused,
     /// The same request was sent again, and the newer message replaces this one.

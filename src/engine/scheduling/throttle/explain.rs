@@ -29,11 +29,11 @@ pub struct Explained {
     /// How many deferred requests have earlier queue positions. Deferred requests are skipped while
     /// they are away.
     pub deferred_ahead: usize,
-    /// What blocks the request. `None` if its owner is of an earlier release.
+    /// What blocks the request.
     pub blocked_by: Option<Blocker>,
     /// The scope that the request waits for, in which its position counts. `None` for the
     /// connection.
     pub scope: Option<ScopeName>,
-    /// Why the request waits, in more detail. `None` if its owner is of an earlier release.
+    /// Why the request waits, in more detail. The shard adds it.
     pub cause: Option<Cause>,
 }

@@ -50,8 +50,7 @@ pub(super) struct Mirror {
 
 impl Mirror {
     pub(super) fn new(mut limiter: Limiter) -> Self {
-        // The mirror always uses the newest rules. A ledger with previous rules refuses what only
-        // the newest rules allow.
+        // An account from a stored log gets these rules only with its next change.
         limiter.use_newest_rules();
         limiter.count_by_call();
         Self {

@@ -170,8 +170,6 @@ impl AdminService for AdminApi {
         let key = fields::parse_scoped_key("key", key).map_err(Problem::from)?;
         caller.check_platform(key.platform())?;
         let pause = fields::parse_required_duration("pause", pause).map_err(Problem::from)?;
-        let allowed = self.admin.require_level_for(&key).await;
-        allowed.map_err(|error| Problem::from_admin_error(&error))?;
         let penalized = within_quorum_timeout(self.slots.throttler().penalize(&key, pause)).await?;
         penalized.map_err(|error| Problem::from_acquire_error(&error, |_| "pause".to_owned()))?;
         Ok(Response::new(v1::PenalizeConnectionResponse {}))
@@ -192,7 +190,7 @@ impl AdminService for AdminApi {
         Ok(Response::new(v1::ListConnectionsResponse {
             connections: connections.into_iter().map(to_report).collect(),
             missing: missing.iter().map(ToString::to_string).collect(),
-            waiters: waiters.map(|count| u64::try_from(count).unwrap_or(u64::MAX)),
+            waiters: Some(u64::try_from(waiters).unwrap_or(u64::MAX)),
         }))
     }
 

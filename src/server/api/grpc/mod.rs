@@ -3,7 +3,6 @@
 mod admin;
 mod allocation;
 mod decode_errors;
-mod deprecated;
 mod health;
 mod heartbeats;
 pub(super) mod recovery;
@@ -51,7 +50,7 @@ pub(super) async fn services(
         .add_service(recovery::service(api.admin.recovery().clone(), Some(api.admin.clone())))
         .add_service(health_service)
         .add_service(reflection::service());
-    let routes = deprecated::with_former_names(routes.prepare().into_axum_router());
+    let routes = routes.prepare().into_axum_router();
     (routes.layer(map_response(decode_errors::correct_response)), health)
 }
 

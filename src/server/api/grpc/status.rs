@@ -8,23 +8,20 @@ use tonic_types::{ErrorDetails, StatusExt};
 use crate::client::AcquireError;
 use crate::engine::model::cost::Dimension;
 use crate::serving::{AcquireField, Problem, ProblemKind};
-use crate::wire::limit_details::{OTHER_SCOPE_KEY, SCOPE_KEY, with_limits};
+use crate::wire::limit_details::{SCOPE_KEY, with_limits};
 
 /// The domain in `ErrorInfo`.
 const DOMAIN: &str = "turnstile";
 
 impl From<Problem> for Status {
     fn from(problem: Problem) -> Self {
-        let Problem { kind, reason, message, field, bound, retry_after, limits, scopes } = problem;
+        let Problem { kind, reason, message, field, bound, retry_after, limits, scope } = problem;
         let mut metadata = HashMap::new();
         if let Some(bound) = bound {
             metadata.insert("bound".to_owned(), bound.name.to_owned());
             metadata.insert("max".to_owned(), bound.max.to_string());
         }
-        if let Some(scopes) = scopes {
-            metadata.insert(SCOPE_KEY.to_owned(), scopes.scope);
-            metadata.extend(scopes.other.map(|other| (OTHER_SCOPE_KEY.to_owned(), other)));
-        }
+        metadata.extend(scope.map(|scope| (SCOPE_KEY.to_owned(), scope.into())));
         let mut details = ErrorDetails::with_error_info(reason, DOMAIN, metadata);
         if let Some(bound) = bound {
             details.add_quota_failure_violation(bound.name, &message);

@@ -1,7 +1,7 @@
 //! Extras: parameters and fields that a route does not read, such as the `reason` of a pause.
 //!
-//! Release 0.2.0 ignored them in three places, so programs send them there: the query of a route
-//! that reads only a body, the body of a pause, resume or reset, and the body of `GET` or `DELETE`.
+//! Programs may send them in three places: the query of a route that reads only a body, the body
+//! of a pause, resume or reset, and the body of `GET` or `DELETE`.
 //!
 //! Promises: an extra is refused if its name suggests an effect, unless it repeats what the request
 //! states in the right place. Any other extra is ignored, and its name is logged once.
@@ -95,7 +95,7 @@ fn warn_once(name: &str, remedy: &str) {
 
 /// The pairs of a query or a form. Repeated names and invalid text are harmless in extras.
 pub(super) fn of_form(form: &[u8]) -> Fields {
-    url::form_urlencoded::parse(form).map(|(name, value)| (name.into(), value.into())).collect()
+    form_urlencoded::parse(form).map(|(name, value)| (name.into(), value.into())).collect()
 }
 
 /// What a URL such as `/v1/limits/PLATFORM/CONNECTION?scope=SCOPE` states.

@@ -14,7 +14,6 @@ use crate::api::within_quorum_timeout;
 use crate::engine::model::cost::Cost;
 use crate::serving::{HttpError, Problem};
 use crate::wire::fields::BadField;
-use crate::wire::json::FormerReconciledFields;
 #[cfg(feature = "openapi")]
 use crate::wire::json::schema;
 use crate::wire::json::value::{WholeNumber, optional};
@@ -28,13 +27,6 @@ pub(super) const ROUTES: &[Route] = &[
         /// The request must not have started, and must not start later. The call is idempotent.
         post "/v1/give-back", Client, give_back;
         id: "giveBack", tag: "slots",
-        success: "The slot is free again.",
-        errors: [NotFound, BoundReached, Unavailable],
-    },
-    route! {
-        /// Deprecated: use `/v1/give-back`, which does the same.
-        post "/v1/release", Client, release;
-        id: "release", tag: "slots",
         success: "The slot is free again.",
         errors: [NotFound, BoundReached, Unavailable],
     },
@@ -57,15 +49,6 @@ pub(super) const ROUTES: &[Route] = &[
 #[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "GiveBack"))]
 struct GiveBackBody {
     /// The `permit` of the grant.
-    #[cfg_attr(feature = "openapi", schemars(with = "schema::Permit"))]
-    permit: String,
-}
-
-/// Deprecated: use `GiveBack`.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Release"))]
-struct ReleaseBody {
     #[cfg_attr(feature = "openapi", schemars(with = "schema::Permit"))]
     permit: String,
 }
@@ -101,8 +84,6 @@ struct ReconciledBody {
     refunded: TokenCountBody,
     /// Tokens that count in addition to the estimate.
     overage: TokenCountBody,
-    #[serde(flatten)]
-    former: FormerReconciledFields<TokenCountBody>,
 }
 
 #[derive(Debug, Serialize)]
@@ -142,14 +123,6 @@ async fn give_back(
     }
 }
 
-async fn release(
-    state: State<HttpState>,
-    caller: AuthorizedCaller,
-    JsonBody(ReleaseBody { permit }): JsonBody<ReleaseBody>,
-) -> Result<StatusCode, HttpError> {
-    give_back(state, caller, JsonBody(GiveBackBody { permit })).await
-}
-
 async fn reconcile(
     State(shared): State<HttpState>,
     caller: AuthorizedCaller,
@@ -172,6 +145,5 @@ async fn reconcile(
     Ok(Json(ReconciledBody {
         refunded: reconciled.refunded.into(),
         overage: reconciled.overage.into(),
-        former: FormerReconciledFields { overage: reconciled.overage.into() },
     }))
 }

@@ -133,7 +133,7 @@ impl Batching {
             max_size: Some(self.max_size),
             delay: Some(to_duration(self.delay)),
             max_calls: Some(self.max_calls),
-            // Not the default, so that a definition has the same bytes as in a former release.
+            // Not the default, so that a stored definition keeps its bytes and its fingerprint.
             max_ids: Some(self.max_ids).filter(|max| *max != DEFAULT_MAX_IDS),
             strict_errors,
             expands_ids,

@@ -113,7 +113,7 @@ fn value<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a [u8]> {
 
 /// The decoded value of a parameter, so that each spelling of a key has the same queue.
 fn parameter(query: &str, name: &str) -> Option<Vec<u8>> {
-    let mut pairs = url::form_urlencoded::parse(query.as_bytes());
+    let mut pairs = form_urlencoded::parse(query.as_bytes());
     let (_, value) = pairs.find(|(other, value)| other == name && !value.is_empty())?;
     Some(value.into_owned().into_bytes())
 }

@@ -13,7 +13,7 @@ const MAX_BODY_BYTES: usize = 256 * 1024;
 /// Returns all values of the field `name`. In JSON, only the top level counts.
 pub(super) fn values(name: &str, query: &str, body: &[u8]) -> Vec<String> {
     let in_form = |form: &[u8]| -> Vec<String> {
-        let pairs = url::form_urlencoded::parse(form).filter(|(other, _)| other == name);
+        let pairs = form_urlencoded::parse(form).filter(|(other, _)| other == name);
         pairs.map(|(_, value)| value.into_owned()).collect()
     };
     let mut values = in_form(query.as_bytes());

@@ -151,7 +151,6 @@ impl Fleet {
             is_only_voter: cluster.voters.iter().eq([node])
                 && members.all(|other| self.answers(node, other)),
             is_new,
-            may_delay: true,
             needs_lease: self.api.is_some(),
             is_successor: is_new
                 && cluster.is_inherited

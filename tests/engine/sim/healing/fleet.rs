@@ -62,7 +62,7 @@ pub struct Pod {
     pub object: PodObject,
     pub source: Source,
     pub heals: bool,
-    /// Its delay of healing. Zero stands for a former release, too.
+    /// Its delay of healing.
     pub delay: Moment,
     /// Until when a network policy rejects its connections and those to it.
     pub rejected_until: Moment,

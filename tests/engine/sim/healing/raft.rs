@@ -190,7 +190,6 @@ impl Fleet {
                 && learners.iter().all(answers),
             is_new: is_current && cluster.is_new(),
             is_successor: is_current && cluster.ledger.is_just_inherited(),
-            may_delay: true,
             needs_lease: node.view.is_some(),
             needs_probation: self.needs_hold(index) && LeaderClock::has_not_begun(node.applied.0),
         }

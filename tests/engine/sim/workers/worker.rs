@@ -22,7 +22,7 @@ pub struct Worker {
     pub stall: Range<Duration>,
     /// The time after which the stall begins again. Zero if it does not.
     pub period: Duration,
-    /// Whether another thread sends its timestamps during stalls, as in clients up to 0.4.0.
+    /// Whether another thread sends its timestamps during stalls, as a user's own client may do.
     pub stamps_in_background: bool,
 }
 

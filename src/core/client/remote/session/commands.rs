@@ -59,7 +59,7 @@ impl SessionClient {
                 } else {
                     let calls = self.calls.clone();
                     // If it fails, the slot stays used until it leaves the window.
-                    self.run_task(async move { drop(calls.release(token).await) });
+                    self.run_task(async move { drop(calls.give_back(token).await) });
                 }
             }
             Command::Observe(report) => self.send(Some(Message::Observe(*report))),

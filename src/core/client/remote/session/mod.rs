@@ -16,7 +16,7 @@ use super::chosen_ids::ChosenIds;
 use super::failure::{NodeFailure, Refusals};
 use super::messages::{Answer, ReceivedGrant};
 use super::node::{FailedNode, NodeAddress, NodeState, OpenSession, REPLY_TIMEOUT};
-use super::refusal::{is_out_of_service, scoping_ignored, to_acquire_error};
+use super::refusal::{is_out_of_service, to_acquire_error};
 use super::stall::StallWatch;
 use super::unconfirmed::UnconfirmedEnds;
 use super::waiting::{WaitingAcquire, WaitingAcquires};
@@ -437,8 +437,7 @@ impl SessionClient {
         Ok(())
     }
 
-    /// Passes a grant to its caller. Gives the grant back if the caller is gone or must not use the
-    /// grant.
+    /// Passes a grant to its caller. Gives the grant back if the caller is gone.
     fn on_grant(&mut self, waiting: WaitingAcquire, mut granted: ReceivedGrant) {
         let WaitingAcquire { request, reply, .. } = waiting;
         // Hide the owner while calls are parked, because later calls would overtake the parked
@@ -447,9 +446,7 @@ impl SessionClient {
         let keeps_hold = granted.grant.lease.is_some();
         let detached = Detached { report: granted.latest_start(), keeps_hold };
         self.admission.set_stage(request.id, Stage::Held(detached));
-        let is_usable = !granted.ignores_scoping;
-        let answer = if is_usable { Ok(granted) } else { Err(scoping_ignored()) };
-        if reply.send(answer).is_err() || !is_usable {
+        if reply.send(Ok(granted)).is_err() {
             self.admission.remove(request.id);
             let request_id = request.id.to_text();
             self.send_end(request.id, Message::GiveBack(v1::GiveBack { request_id }));

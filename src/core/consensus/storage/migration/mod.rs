@@ -55,7 +55,7 @@ pub(super) fn convert(from: &Path, to: &Path, expected: Option<u64>) -> Result<(
         return Err(StorageError::OtherNode { path: from.to_owned(), expected, found });
     }
     format_3::convert(from, to)?;
-    format_file::write(to, format_3::CONVERTED)
+    format_file::write(to, Format::OLDEST_WRITTEN)
 }
 
 /// Migrates a locked directory, or completes its migration. Does nothing if it needs neither.
@@ -86,7 +86,7 @@ pub(super) fn migrate(directory: &Path, expected_node: Option<u64>) -> Result<()
     fs::remove_dir(&staged).map_err(StorageError::io("remove", &staged))?;
     sync_directory(directory)?;
     let from = format_3::FORMAT.get();
-    let to = format_3::CONVERTED.get();
+    let to = Format::OLDEST_WRITTEN.get();
     events::info!(path = %directory.display(), from, to, "migrated the data directory's format");
     Ok(())
 }

@@ -176,7 +176,7 @@ fn a_batch_that_overtakes_another_is_refused() {
 #[test]
 fn the_verdicts_of_all_batches_in_flight_are_kept() {
     let mut log = Log::new();
-    log.entry(1, Command::RaiseLevel { to: Level::of_pipelining() });
+    log.entry(1, Command::RaiseLevel { to: Level::newest() });
     let [_, in_flight @ ..] = [(1, 0), (2, 1), (3, 2), (4, 2)]
         .map(|(number, unanswered)| pipelined(&mut log, number, unanswered));
     assert_eq!(pipelined(&mut log, 1, 0), CommandOutcome::Superseded);

@@ -20,7 +20,6 @@ fn states(
 
 #[test]
 fn a_mandate_outlasts_suspicion_by_the_delay_unless_a_new_cluster_may_not_wait_for_it() {
-    let old_level = RaftStatus { may_delay: false, ..LEADER };
     let cases: &[(&str, RaftStatus, History<'_>, Option<u64>)] = &[
         ("stale records", LEADER, &[(10, "ommmm"), (50, "omsss"), (90, "omSSS")], None),
         ("slow pods", LEADER, &[(10, "omm"), (50, "ommrrss"), (90, "ommuuuu")], None),
@@ -35,7 +34,6 @@ fn a_mandate_outlasts_suspicion_by_the_delay_unless_a_new_cluster_may_not_wait_f
         ("a node has no delay", LEADER, &[(10, "omz"), (30, "omsss")], Some(13)),
         ("that node has ended", LEADER, &[(5, "omz"), (5, "omr"), (50, "omSsss")], None),
         ("refusals are proof then", LEADER, &[(10, "omz"), (90, "omzrrrr")], None),
-        ("the level is not raised", old_level, &[(10, "omm"), (30, "omsss")], Some(13)),
     ];
     for (case, raft, history, ends_at) in cases {
         let states = states(*raft, Unknown, history);

@@ -38,7 +38,6 @@ const FOLLOWER: RaftStatus = RaftStatus {
     is_new: false,
     is_successor: false,
     needs_probation: false,
-    may_delay: true,
     needs_lease: false,
 };
 const LEADER: RaftStatus = RaftStatus { leads: true, ..FOLLOWER };

@@ -97,8 +97,7 @@ impl Failure {
             Self::SlowBody => "The body did not arrive in time.",
             Self::Conflict => {
                 "The request id is in use or was already granted, a retry took the place of this \
-                 call, or the limits differ from those in force and the node requires equal limits. \
-                 Or the request has scopes or a fairness key, and not all nodes know them."
+                 call, or the limits differ from those in force and the node requires equal limits."
             }
             Self::UpgradeNeeded => {
                 "Not all nodes run a release that can do this: `reason` is `UPGRADE_NEEDED`."

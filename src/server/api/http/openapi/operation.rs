@@ -6,7 +6,7 @@ use axum::http::{HeaderMap, StatusCode};
 use schemars::JsonSchema;
 use serde_json::{Value, json};
 
-use super::schemas::{Schemas, is_deprecation, unwrapped};
+use super::schemas::{Schemas, unwrapped};
 use super::{Described, Failure};
 use crate::api::access::AuthorizedCaller;
 use crate::api::http::Route;
@@ -31,9 +31,6 @@ impl<'a> Operation<'a> {
         let mut object = json!({ "summary": unwrapped(summary) });
         if !more.is_empty() {
             object["description"] = unwrapped(more).into();
-        }
-        if is_deprecation(summary.trim()) {
-            object["deprecated"] = true.into();
         }
         let mut operation = Self { schemas, path: route.rule.path.to_owned(), object, success: "" };
         (route.describe)(&mut operation);

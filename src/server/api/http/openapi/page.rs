@@ -19,16 +19,13 @@ const ROLES: &str = "Roles apply if the node has an [access file](../operations/
 
 const FIELD_COLUMNS: &str = "| name | type | values | description |\n|---|---|---|---|\n";
 
-/// Deprecated routes are only in the table of routes, and deprecated fields are left out.
 pub(super) fn render(routes: &[Described], document: &Value) -> String {
     let responses = &document["components"]["responses"];
     let mut blocks = vec![HEAD.to_owned(), INTRODUCTION.to_owned()];
     blocks.extend(["## Routes".to_owned(), ROLES.to_owned(), route_table(routes)]);
-    blocks.extend(routes.iter().filter(|route| has_section(route)).flat_map(route_section));
+    blocks.extend(routes.iter().filter(|route| route.is_in_openapi()).flat_map(route_section));
     blocks.extend(["## Errors".to_owned(), error_table(responses), "## Objects".to_owned()]);
-    let is_object = |(_, schema): &(&String, &Value)| {
-        schema.get("properties").is_some() && schema["deprecated"] != true
-    };
+    let is_object = |(_, schema): &(&String, &Value)| schema.get("properties").is_some();
     for (name, schema) in entries(&document["components"]["schemas"]).filter(is_object) {
         blocks.extend([format!("### {name}"), text(&schema["description"])]);
         blocks.push(format!("{FIELD_COLUMNS}{}", field_rows("", schema)));
@@ -38,10 +35,6 @@ pub(super) fn render(routes: &[Described], document: &Value) -> String {
     blocks.map(|block| wrapped(block.trim_end())).collect::<Vec<_>>().join("\n\n") + "\n"
 }
 
-fn has_section(route: &Described) -> bool {
-    route.is_in_openapi() && route.operation["deprecated"] != true
-}
-
 fn title(Described { route, path, .. }: &Described) -> String {
     format!("{} {path}", route.rule.method).trim_start_matches("* ").to_owned()
 }
@@ -49,7 +42,7 @@ fn title(Described { route, path, .. }: &Described) -> String {
 fn route_table(routes: &[Described]) -> String {
     let rows = routes.iter().map(|one| {
         let mut name = format!("`{}`", title(one));
-        if has_section(one) {
+        if one.is_in_openapi() {
             let anchor = title(one).to_lowercase().replace(' ', "-").replace(['/', '{', '}'], "");
             name = format!("[{name}](#{anchor})");
         }
@@ -119,7 +112,6 @@ fn grpc_section(routes: &[Described]) -> [String; 3] {
 fn field_rows(prefix: &str, object: &Value) -> String {
     let position = |name: &str| elements(&object["required"]).position(|required| required == name);
     let mut fields: Vec<_> = entries(&object["properties"]).collect();
-    fields.retain(|(_, field)| field["deprecated"] != true);
     fields.sort_by_key(|(name, _)| position(name).unwrap_or(usize::MAX));
     let rows = fields.into_iter().map(|(name, field)| {
         let path = format!("{prefix}{name}");

@@ -49,11 +49,6 @@ pub(super) fn unwrapped(comment: &str) -> String {
     comment.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// Whether a doc comment declares its route or field as deprecated.
-pub(super) fn is_deprecation(comment: &str) -> bool {
-    comment.starts_with("Deprecated:")
-}
-
 fn adapted(mut schema: Schema) -> Value {
     RecursiveTransform(adapt).transform(&mut schema);
     schema.to_value()
@@ -63,9 +58,6 @@ fn adapt(schema: &mut Schema) {
     let Some(schema) = schema.as_object_mut() else { return };
     if let Some(Value::String(description)) = schema.get_mut("description") {
         *description = unwrapped(description);
-        if is_deprecation(description) {
-            schema.insert("deprecated".to_owned(), true.into());
-        }
     }
     // The formats name types of Rust, which generators of clients do not know.
     if schema.remove("format").is_some_and(|format| format == "uint32") {

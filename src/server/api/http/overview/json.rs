@@ -74,7 +74,7 @@ pub(in crate::api::http) struct JsonOverview {
 pub(super) struct JsonNode {
     /// Id of the node.
     id: String,
-    /// Its name. `null` if it has never answered, or its release has no names.
+    /// Its name. `null` if it has never answered.
     name: Option<String>,
     /// Its address for peers. `null` for the node that answers.
     address: Option<String>,
@@ -153,8 +153,6 @@ pub(super) struct JsonListed {
     /// Number of connections that the search finds.
     matching: usize,
     /// True if idle connections may be missing. Each owner finds at most 1,000 in the ledger.
-    // Not required, because former nodes do not send it.
-    #[cfg_attr(feature = "openapi", schemars(skip_serializing_if = "is_former_node"))]
     lacks_idle: bool,
     /// The value of `after` for the next page. `null` on the last one.
     next: Option<String>,

@@ -3,4 +3,4 @@
 
 use libfuzzer_sys::fuzz_target;
 
-fuzz_target!(|input: &[u8]| turnstile::decode_from_peer(input));
+fuzz_target!(|input: &[u8]| turnstile_core::peers::decode_from_peer(input));

@@ -13,7 +13,7 @@ use axum::body::{Body, Bytes};
 use axum::http::{HeaderName, HeaderValue, Request, StatusCode, header};
 use axum::response::Response;
 use libfuzzer_sys::{Corpus, fuzz_target};
-use turnstile::api::{Access, GatewayConfig};
+use turnstile_server::api::{Access, GatewayConfig};
 use turnstile_fuzz::{Server, parse};
 
 /// The callers of the node. Inputs may not register upstreams: nothing may be sent elsewhere.
