@@ -120,8 +120,12 @@ async fn a_sender_that_is_not_a_member_is_refused_with_the_reason() {
             let called = peer.call(sender.clone(), kind, vec![1]).await;
             assert_eq!(called.map_err(code_and_message), Err(expected.clone()), "{kind}");
         }
-        let first =
-            v1::RouteRequest { sender: sender.clone(), stamp_nanos: 1, messages: Vec::new() };
+        let first = v1::RouteRequest {
+            sender: sender.clone(),
+            stamp_nanos: 1,
+            messages: Vec::new(),
+            ..Default::default()
+        };
         assert_eq!(
             peer.open_session_with(first.clone()).await.err().map(code_and_message),
             Some(expected.clone())

@@ -206,6 +206,7 @@ async fn maximum_numbers_and_empty_messages_do_not_disturb_the_cluster() {
             sender,
             stamp_nanos: u64::MAX,
             messages: vec![empty(0), empty(u64::MAX)],
+            ..Default::default()
         })
         .await;
     let longest = prost_types::Duration { seconds: i64::MAX, nanos: 999_999_999 };
@@ -261,10 +262,13 @@ async fn maximum_numbers_and_empty_messages_do_not_disturb_the_cluster() {
             key: acquire(name, 1).key,
             epoch: u64::MAX,
             adjustment: Some(adjustment),
+            ..Default::default()
         };
         session.send([(number, RouterPayload::Adjust(routed))]).await;
     }
-    let adjusted = |outcome| OwnerPayload::Adjusted(v1::RoutedAdjusted { outcome: Some(outcome) });
+    let adjusted = |outcome| {
+        OwnerPayload::Adjusted(v1::RoutedAdjusted { outcome: Some(outcome), ..Default::default() })
+    };
     let mut answers = [session.next_reply().await, session.next_reply().await];
     answers.sort_by_key(|(number, _)| *number);
     let until = u64::MAX;

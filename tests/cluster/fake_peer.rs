@@ -37,6 +37,7 @@ impl FakePeer {
             run: 1,
             to: 0,
             oldest_protocol: None,
+            via: None,
         };
         let greeting = v1::GreetRequest { sender: Some(unbound), ..v1::GreetRequest::default() };
         let node_identity =
@@ -96,8 +97,12 @@ impl FakePeer {
 
     /// Opens a session with a valid first frame.
     pub(crate) async fn open_session(&mut self) -> FakeSession {
-        let first =
-            v1::RouteRequest { sender: Some(self.sender()), stamp_nanos: 1, messages: Vec::new() };
+        let first = v1::RouteRequest {
+            sender: Some(self.sender()),
+            stamp_nanos: 1,
+            messages: Vec::new(),
+            ..Default::default()
+        };
         self.open_session_with(first).await.unwrap()
     }
 }
@@ -129,6 +134,7 @@ impl FakeSession {
             sender: Some(self.sender.clone()),
             stamp_nanos: self.stamp_nanos,
             messages: messages.collect(),
+            ..Default::default()
         }
     }
 

@@ -8,8 +8,9 @@ use serde_json::{Value, json};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
+use turnstile::client::ConnectionKey;
 use turnstile::discovery::PeerSource;
-use turnstile::{ClusterConfig, ConnectionKey, Node, NodeConfig, Throttler};
+use turnstile::{ClusterConfig, Node, NodeConfig, Throttler};
 use turnstile_server::api::{self, ApiServices, Bounds, GatewayConfig};
 
 use super::upstream::Upstream;
@@ -119,7 +120,7 @@ impl Gateway {
 
     /// Sets the limits of an operator for all connections of the upstream `u`.
     pub(crate) async fn set_limits(&self, limit: turnstile::RateLimit) {
-        let pattern = turnstile::LimitPattern::new("u", "*").unwrap();
+        let pattern = turnstile::admin::LimitPattern::new("u", "*").unwrap();
         self.node.admin().set_limits(pattern, limit.into()).await.unwrap();
     }
 

@@ -148,7 +148,11 @@ async fn a_waiting_request_is_explained_and_an_unknown_one_is_not() {
             .await;
         server.wait_for_waiters(count).await;
     }
-    let explain = |number| v1::ExplainRequest { key: key("full"), request_id: id(number) };
+    let explain = |number| v1::ExplainRequest {
+        key: key("full"),
+        request_id: id(number),
+        node: String::new(),
+    };
     let explained = soon(client.explain(explain(3))).await.unwrap().into_inner();
     let ahead: Vec<(u32, u64)> =
         explained.ahead.iter().map(|ahead| (ahead.niceness, ahead.count)).collect();

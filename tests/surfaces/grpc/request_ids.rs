@@ -62,7 +62,8 @@ async fn the_same_text_names_the_same_request_in_rust() {
     let text = "order-1234/charge";
     session.send(Message::Acquire(with_text(text, acquire("full", 1, HOUR)))).await;
     server.wait_for_waiters(1).await;
-    let request = v1::ExplainRequest { key: key("full"), request_id: text.to_owned() };
+    let request =
+        v1::ExplainRequest { key: key("full"), request_id: text.to_owned(), node: String::new() };
     assert_eq!(soon(client.explain(request)).await.unwrap().into_inner().position, 1);
     let limit = turnstile::RateLimit::new(1, HOUR).unwrap();
     let full = Connection::new("test", "full", limit).unwrap();

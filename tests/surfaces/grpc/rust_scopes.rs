@@ -1,20 +1,16 @@
 //! Scopes and fairness keys in the Rust API, with a node in this process and in another.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use turnstile::client::{Blocker, Bound};
 use turnstile::{
-    AcquireError, Connection, Dimension, Node, NodeConfig, OnUnreachable, Permit, RateLimit,
-    RequestId, Scope, Throttler,
+    AcquireError, Connection, Dimension, Node, NodeConfig, Permit, RateLimit, RequestId, Scope,
+    Throttler,
 };
-use turnstile_core::wire::v1;
-use turnstile_core::wire::v1::session_response::Message as Reply;
 
 use super::rust_client::{Front, hourly};
-use super::scripted_node::{Script, ScriptedNode};
 use super::support::HOUR;
-use crate::support::{eventually, repeat_if_stalled, soon, wait_for_waiters};
+use crate::support::{repeat_if_stalled, soon, wait_for_waiters};
 
 fn limit(count: u32) -> RateLimit {
     *hourly("any", count).limits().iter().next().unwrap()

@@ -59,7 +59,7 @@ async fn answers_name_the_scope_that_blocks_until_a_slot_is_given_back() {
 
     session.send(Message::Acquire(with_id(2, of("issue/1")))).await;
     server.wait_for_waiters(1).await;
-    let question = v1::ExplainRequest { key: key("app"), request_id: id(2) };
+    let question = v1::ExplainRequest { key: key("app"), request_id: id(2), node: String::new() };
     let explained = soon(client.explain(question)).await.unwrap().into_inner();
     let blocked_by = explained.blocked_by.unwrap();
     assert_eq!((blocked_by.scope.as_str(), explained.position), ("issue/1", 1));

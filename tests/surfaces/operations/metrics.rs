@@ -11,8 +11,7 @@ use turnstile_core::wire::v1;
 use super::cluster::Cluster;
 use super::support::{HOUR, SECOND, Scrape, client, sum};
 use crate::support::{
-    acquire, acquire_request, eventually, get, is_timed, soon, try_over_grpc, try_request,
-    turnstile,
+    acquire, acquire_request, eventually, is_timed, soon, try_over_grpc, try_request, turnstile,
 };
 
 /// The type of a metric, as that page and `/metrics` write it.
