@@ -6,7 +6,6 @@ use std::io::{self, Write as _};
 use clap::{Args, Subcommand};
 use serde_json::{Map, Value, json};
 
-use super::deprecated;
 use super::secrets::hide_in_json;
 use super::setting_flags::{self, SettingsArgs};
 use crate::api::Access;
@@ -151,8 +150,7 @@ fn object(loaded: &Loaded) -> String {
         }
         (key.name.to_owned(), row)
     });
-    let mut settings = Value::Object(rows.collect::<Map<String, Value>>());
-    deprecated::json::extend_settings(&mut settings);
+    let settings = Value::Object(rows.collect::<Map<String, Value>>());
     format!("{settings:#}\n")
 }
 

@@ -8,7 +8,6 @@ mod algorithms;
 mod client;
 mod completions;
 mod config_command;
-mod deprecated;
 mod force_new_cluster;
 mod help;
 mod keyboard;
@@ -187,10 +186,7 @@ fn command() -> clap::Command {
 
 /// Parses the arguments of this process.
 fn parse() -> Result<Cli, clap::Error> {
-    match switches::parse(setting_flags::with_former_flags(command())) {
-        Ok(matches) => Cli::from_arg_matches(&matches),
-        Err(rejected) => deprecated::commands::parse(rejected).map(|command| Cli { command }),
-    }
+    Cli::from_arg_matches(&switches::parse(command())?)
 }
 
 /// Runs the command line with the arguments of this process.
@@ -309,7 +305,7 @@ mod tests {
 
     #[test]
     fn the_definitions_of_the_flags_are_consistent() {
-        setting_flags::with_former_flags(Cli::command()).debug_assert();
+        Cli::command().debug_assert();
     }
 
     #[test]

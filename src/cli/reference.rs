@@ -35,8 +35,9 @@ fn sections(command: &Command) -> String {
     let mut text = format!("\n### `{name}`\n\n{about}\n```text\n{usage}```\n");
     // Settings have a page of their own, instead of being repeated for five commands.
     let takes_settings = command.get_arguments().any(|arg| arg.get_id() == "config");
-    let is_setting =
-        |arg: &Arg| takes_settings && settings::names().any(|(name, _)| arg.get_id() == name);
+    let is_setting = |arg: &Arg| {
+        takes_settings && settings::table::ALL.iter().any(|key| arg.get_id() == key.name)
+    };
     let is_listed = |arg: &&Arg| !arg.is_hide_set() && arg.get_id() != "help" && !is_setting(arg);
     let rows: String = command.get_arguments().filter(is_listed).map(row).collect();
     if !rows.is_empty() {

@@ -2,7 +2,7 @@
 
 use clap::{Arg, ArgMatches, Command};
 
-use crate::settings::key::{Key, flag, names};
+use crate::settings::key::{Key, flag};
 use crate::settings::table::{ALL, DATA, EXPECT, LISTEN, PEER_LISTEN, PEERS, TESTING};
 use crate::settings::{FILE_VARIABLE, Overrides, Syntax};
 use crate::spelling::path;
@@ -47,7 +47,7 @@ impl clap::FromArgMatches for SettingsArgs {
         let text = |name: &str| {
             Some((name.to_owned(), matches.try_get_one::<String>(name).ok()??.clone()))
         };
-        let texts = names().filter_map(|(name, _)| text(name)).collect();
+        let texts = ALL.iter().filter_map(|key| text(key.name)).collect();
         Ok(Self(Overrides {
             config: matches.get_one("config").cloned(),
             texts,
@@ -58,17 +58,6 @@ impl clap::FromArgMatches for SettingsArgs {
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
         Self::from_arg_matches(matches).map(|given| *self = given)
     }
-}
-
-/// Adds each former flag, hidden, to all commands that have its successor. Only the parser gets
-/// them, because completions list even hidden flags.
-pub(crate) fn with_former_flags(mut command: Command) -> Command {
-    for (name, key) in names().filter(|(name, key)| *name != key.name) {
-        if command.get_arguments().any(|successor| successor.get_id() == key.name) {
-            command = command.arg(named(name, key.syntax).hide(true));
-        }
-    }
-    command.mut_subcommands(with_former_flags)
 }
 
 fn argument(key: Key) -> Arg {

@@ -6,8 +6,6 @@ use std::fmt::Write as _;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use serde::Serialize;
-
 use super::budgets::Fill;
 use super::limits::list_of;
 use super::overview::describe_node;
@@ -15,7 +13,6 @@ use crate::cli::admin::{
     self, CommandError, ConnectionArgs, Nodes, NodesArgs, call_about, call_first_available,
     printable, seconds,
 };
-use crate::cli::deprecated;
 use crate::cli::table::{Row, table};
 use crate::engine::accounting::limiter::Share;
 use crate::engine::model::grant::NodeId;
@@ -77,15 +74,6 @@ pub(crate) struct ConnectionsCommand {
     list: ListArgs,
 }
 
-impl ConnectionsCommand {
-    /// The deprecated `turnstile queue` with these flags.
-    pub(crate) fn queue(args: ConnectionArgs) -> Self {
-        let top = TopArgs { top: DEFAULT_TOP };
-        let list = ListArgs { top, nodes: args.nodes.clone(), json: args.json };
-        Self { command: Some(ConnectionCommand::Queue(args)), list }
-    }
-}
-
 #[derive(Debug, clap::Subcommand)]
 enum ConnectionCommand {
     /// Show one connection or scope: its waiting requests, its limits, and who holds its
@@ -95,9 +83,6 @@ enum ConnectionCommand {
                            acme"
     )]
     Show(ConnectionArgs),
-    /// `Show`, with the JSON of a former release.
-    #[command(skip)]
-    Queue(ConnectionArgs),
 }
 
 #[derive(Debug, clap::Args)]
@@ -210,13 +195,12 @@ fn pause(pause: PauseStatus) -> String {
 /// [`CommandError`] if no node can serve the request.
 pub(crate) async fn run(command: ConnectionsCommand) -> Result<ExitCode, CommandError> {
     let args = match command.command {
-        Some(ConnectionCommand::Show(args)) => return show(args, std::convert::identity).await,
-        Some(ConnectionCommand::Queue(args)) => return show(args, deprecated::json::queue).await,
+        Some(ConnectionCommand::Show(args)) => return show(args).await,
         None => command.list,
     };
     let busiest = fetch(&args.nodes.resolve()?, args.top).await?;
     admin::write(&if args.json {
-        admin::json_line(&deprecated::json::connections(busiest.to_json()))?
+        admin::json_line(&busiest.to_json())?
     } else {
         page(&busiest, usize::MAX)
     })?;
@@ -238,10 +222,7 @@ pub(super) async fn fetch_one(
     reply.await
 }
 
-async fn show<T: Serialize>(
-    args: ConnectionArgs,
-    to_json: fn(JsonConnection) -> T,
-) -> Result<ExitCode, CommandError> {
+async fn show(args: ConnectionArgs) -> Result<ExitCode, CommandError> {
     let nodes = args.nodes.resolve()?;
     let key = args.key.into_key();
     let v1::GetConnectionResponse { connection, policy, holders } = fetch_one(&nodes, &key).await?;
@@ -251,7 +232,7 @@ async fn show<T: Serialize>(
     admin::write(&if args.json {
         let policy = policy.as_ref().map(JsonPolicy::from);
         let json = JsonConnection::from(&connection).with_owner_name(owner_name);
-        admin::json_line(&to_json(json.with_holders(holders).with_policy(policy)))?
+        admin::json_line(&json.with_holders(holders).with_policy(policy))?
     } else {
         let (owner, report) = &connection;
         let outlook = outlook(&nodes, report).await;

@@ -9,7 +9,6 @@ use crate::cli::admin::{
     self, CommandError, ConnectionArgs, LimitsArgs, Nodes, NodesArgs, PatternArgs, call_about,
     call_first_available, platform, printable,
 };
-use crate::cli::deprecated;
 use crate::cli::table::{Row, table};
 use crate::engine::accounting::ledger::Level;
 use crate::engine::model::key::ConnectionKey;
@@ -133,8 +132,7 @@ async fn set(args: SetArgs) -> Result<(), CommandError> {
         admin::warn(warning);
     }
     admin::write(&if args.json {
-        let set = JsonPolicySet::from(&set);
-        admin::json_line(&deprecated::json::limits_set(set, &pattern, &limits))?
+        admin::json_line(&JsonPolicySet::from(&set))?
     } else {
         let before = if set.has_replaced { ", replacing the previous limits" } else { "" };
         let reach = reach_of(&set, &pattern);
@@ -168,7 +166,7 @@ async fn get(args: ConnectionArgs) -> Result<(), CommandError> {
     });
     let policy = parse_policy("policy", policies.await?.policy)?;
     admin::write(&if args.json {
-        admin::json_line(&deprecated::json::limits_get(JsonPolicy::from(&policy)))?
+        admin::json_line(&JsonPolicy::from(&policy))?
     } else {
         let (pattern, limits) = policy;
         format!("{}, set for {}\n", list_of(&limits), name(&pattern))

@@ -37,7 +37,7 @@ pub(crate) use self::doctor::{DoctorArgs, run as doctor};
 pub(crate) use self::drain::{DrainArgs, run as drain};
 pub(crate) use self::limits::{LimitsCommand, run as limits};
 pub(crate) use self::owner::{owners, run as owner};
-pub(crate) use self::partition::{FaultCommand, PartitionArgs, run as fault};
+pub(crate) use self::partition::{FaultCommand, run as fault};
 pub(crate) use self::pause::{PauseArgs, pause, resume};
 pub(crate) use self::reset::{ResetArgs, reset};
 pub(crate) use self::status::{StatusArgs, outages, run as status};

@@ -6,7 +6,6 @@ use super::overview::name_of;
 use crate::cli::admin::{
     self, CommandError, ConnectionArgs, NodeResult, Nodes, call_all, printable,
 };
-use crate::cli::deprecated;
 use crate::wire::fields::to_key;
 use crate::wire::v1;
 
@@ -57,13 +56,13 @@ pub(crate) async fn run(args: ConnectionArgs) -> Result<(), CommandError> {
         known().flat_map(|(_, status)| &status.peers).find(|peer| peer.node.as_ref() == Some(node));
     let peer_address = peer_address.map(|peer| peer.address.clone());
     admin::write(&if json {
-        admin::json_line(&deprecated::json::owner(json!({
+        admin::json_line(&json!({
             "node": node,
             "name": name_of(&statuses, node),
             "shard": shard,
             "address": public,
             "peerAddress": peer_address,
-        })))?
+        }))?
     } else {
         let location = match (public, peer_address) {
             (Some(address), _) => format!(" at {address}"),

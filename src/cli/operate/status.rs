@@ -11,7 +11,6 @@ use super::report::JsonOverview;
 use crate::cli::admin::{
     self, CommandError, NODES_VARIABLE, NodeResult, Nodes, NodesArgs, REPLY_TIMEOUT, printable,
 };
-use crate::cli::deprecated;
 use crate::cli::table::{Row, table};
 use crate::cli::time::timeout;
 use crate::wire::v1::recovery_service_client::RecoveryServiceClient;
@@ -67,7 +66,7 @@ pub(crate) async fn run(args: StatusArgs) -> Result<ExitCode, CommandError> {
         nodes.addresses().iter().map(String::as_str).zip(&answers).collect();
     admin::write(&if args.json {
         let overview = JsonOverview::new(&overview, nodes.addresses(), &answers);
-        admin::json_line(&deprecated::json::status(overview.with_outages(&outages)))?
+        admin::json_line(&overview.with_outages(&outages))?
     } else {
         page(&rows, &overview, &outages)
     })?;

@@ -13,7 +13,6 @@ use super::connections::{self, Busiest, TopArgs};
 use super::overview::{Cluster, Overview};
 use super::report::JsonOverview;
 use crate::cli::admin::{self, CommandError, NodeResult, Nodes, NodesArgs, printable};
-use crate::cli::deprecated;
 use crate::cli::keyboard::Keyboard;
 use crate::cli::palette::{Ink, Palette};
 use crate::cli::screen::{self, Screen};
@@ -152,7 +151,7 @@ impl Sample<'_> {
 
     fn json(&self) -> Result<String, CommandError> {
         let busiest = self.busiest.as_ref();
-        admin::json_line(&deprecated::json::top(JsonSample {
+        admin::json_line(&JsonSample {
             overview: JsonOverview::new(
                 &Overview::of(&self.answers),
                 self.nodes.addresses(),
@@ -160,7 +159,7 @@ impl Sample<'_> {
             ),
             busiest: busiest.map(Busiest::to_json).unwrap_or_default(),
             error: busiest.err().map(CommandError::to_string),
-        }))
+        })
     }
 }
 

@@ -82,9 +82,7 @@ fn flags<M: Declared>(within: &str, field: &Field<M>) -> Vec<Arg> {
                 with_value("NUMBER").value_parser(value_parser!(u32))
             }
             (FieldMut::Size(..), _) => with_value("BYTES").value_parser(bytes),
-            (FieldMut::Span(..), _) => {
-                with_value("SPAN").value_parser(duration).alias(format!("{name}-seconds"))
-            }
+            (FieldMut::Span(..), _) => with_value("SPAN").value_parser(duration),
             (FieldMut::Switch(_), _) => flag.clone().action(ArgAction::SetTrue),
             (FieldMut::YesOrNo(_), _) => with_value("true|false")
                 .num_args(0..=1)

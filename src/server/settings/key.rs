@@ -28,7 +28,7 @@ pub type Key = &'static Row;
 pub struct Row {
     /// The key in the file.
     pub name: &'static str,
-    /// Deprecated keys, which keep working in all sources.
+    /// Keys that stored settings files may have for it. They have no flag and no variable.
     pub(super) former_names: &'static [&'static str],
     pub help: &'static str,
     pub(super) default: fn() -> Option<Value>,
@@ -79,7 +79,7 @@ impl PartialEq for Row {
 }
 
 /// All current and former keys of the file, each with its setting.
-pub fn names() -> impl Iterator<Item = (&'static str, Key)> {
+pub(super) fn names() -> impl Iterator<Item = (&'static str, Key)> {
     ALL.iter()
         .flat_map(|&key| key.former_names.iter().chain([&key.name]).map(move |name| (*name, key)))
 }
@@ -110,22 +110,14 @@ pub enum Origin {
 pub struct SettingSource {
     pub key: Key,
     pub origin: Origin,
-    /// The key of the file for the name that the source uses, which may be a former name.
+    /// The key of the setting. That of a stored file may be a former one.
     pub(super) name: &'static str,
 }
 
 impl SettingSource {
     /// The key, the variable or the flag, as the source has it.
     pub fn spelling(&self) -> String {
-        self.spell(self.name)
-    }
-
-    /// The current name of the setting, as this source would have it.
-    pub(super) fn current_spelling(&self) -> String {
-        self.spell(self.key.name)
-    }
-
-    fn spell(&self, name: &str) -> String {
+        let name = self.name;
         match self.origin {
             Origin::Default | Origin::File(_) | Origin::Program => name.to_owned(),
             Origin::Environment => variable(name),

@@ -59,7 +59,7 @@ use table::{
 };
 
 pub(crate) use declared::Declaration;
-pub use key::{Origin, PREFIX, SettingSource, names};
+pub use key::{Origin, PREFIX, SettingSource};
 pub use overrides::Overrides;
 pub use problem::SettingsProblem;
 pub use rule::Syntax;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
-use super::key::{Key, Origin, SettingSource, names, variable};
+use super::key::{Key, Origin, SettingSource, variable};
 use super::source::{FILE_VARIABLE, Given, suggestion};
 use super::table::{ALL, DATA, LISTEN, MEMORY, TLS_CA, TLS_CERT, TLS_KEY};
 use super::{Reader, SettingsProblem};
@@ -70,12 +70,13 @@ impl Overrides {
 impl Reader {
     pub(super) fn add_overrides(&mut self, overrides: &Overrides) {
         let origin = if overrides.is_embedded { Origin::Program } else { Origin::Flag };
-        for (name, key) in names() {
+        for &key in ALL {
+            let name = key.name;
             let Some(text) = overrides.texts.get(name) else { continue };
             let source = SettingSource { key, origin: origin.clone(), name };
             self.given.push((source, key.syntax.value_of(text)));
         }
-        for name in overrides.texts.keys().filter(|name| names().all(|(known, _)| known != *name)) {
+        for name in overrides.texts.keys().filter(|name| ALL.iter().all(|key| key.name != *name)) {
             let suggestion = suggestion(name, ALL.iter().map(|key| key.name));
             self.problems
                 .push(SettingsProblem::UnknownName { name: Redacted::new(name), suggestion });

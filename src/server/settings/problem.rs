@@ -54,11 +54,11 @@ pub enum SettingsProblem {
          remove one of them"
     )]
     TwoStorages { data: SettingSource, memory: SettingSource },
-    /// One source has a setting under its current and its former name.
+    /// The file has a setting under its current and its former name.
     #[error(
         "{former} is the former name of {current}, which is set too; remove {}",
         former.spelling(),
-        current = former.current_spelling()
+        current = former.key.name
     )]
     TwoNames { former: SettingSource },
     #[error(

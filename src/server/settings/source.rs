@@ -79,6 +79,11 @@ impl Reader {
         match (known, value.to_str().map(unquoted)) {
             // Templates leave unused variables empty. An empty list overrides that of the file.
             (_, Some("")) if !is_list => {}
+            // To ignore the variable of a former key would lose the bound that it sets.
+            (Some((former, key)), _) if former != key.name => {
+                let (name, suggestion) = (Redacted::new(name), variable(key.name));
+                self.problems.push(SettingsProblem::UnknownVariable { name, suggestion });
+            }
             (Some((name, key)), Some(text)) => {
                 let source = SettingSource { key, origin: Origin::Environment, name };
                 self.given.push((source, key.syntax.value_of(text)));
@@ -107,9 +112,8 @@ impl Reader {
         }
     }
 
-    /// Warns of former names. They follow the same order of sources as current ones, so that a flag
-    /// can override a file of a former release. Only both names in one source are an error, because
-    /// neither of them is stronger.
+    /// Warns of the former keys in a stored file. Both keys of a setting in one file are an error,
+    /// because neither of them is stronger.
     pub(super) fn check_former_names(&mut self) {
         let all: Vec<SettingSource> = self.given.iter().map(|(source, _)| source.clone()).collect();
         self.given.retain(|(former, _)| {
@@ -122,8 +126,8 @@ impl Reader {
             if has_both {
                 self.problems.push(SettingsProblem::TwoNames { former: former.clone() });
             } else {
-                let current = former.current_spelling();
-                self.warnings.push(format!("{former} is deprecated; rename it to {current}"));
+                let current = former.key.name;
+                self.warnings.push(format!("{former} has a new name; rename it to {current}"));
             }
             !has_both
         });

@@ -281,9 +281,8 @@ settings! {
             default: || value(NodeConfig::in_memory().max_in_flight),
         }
         /// The client libraries stay within this bound and within the default, and let further
-        /// calls wait in the client. So raise it only for older clients or your own. With a lower
-        /// value, calls can fail before a client has learnt that value, and with clients up to
-        /// 0.4.0.
+        /// calls wait in the client. So raise it only for your own clients. With a lower value,
+        /// calls can fail before a client has learnt that value.
         MAX_SESSION_REQUESTS: NonZeroUsize = COUNT => bounds.max_session_requests {
             name: "max_session_requests",
             help: "Maximum number of waiting requests and permits in use, in one client's session",

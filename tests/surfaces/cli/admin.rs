@@ -44,10 +44,7 @@ fn limits_apply_until_they_are_deleted() {
     );
 
     let policy = node.json(&for_connection(&["limits", "get"], "abc", &["--json"]));
-    let hourly = json!({
-        "requestCount": 2, "windowSeconds": 3600.0,
-        "dimension": "units", "algorithm": "sliding_window",
-    });
+    let hourly = json!({ "requestCount": 2, "windowSeconds": 3600.0 });
     let tokens = json!({
         "requestCount": 90, "windowSeconds": 60.0,
         "dimension": "tokens", "algorithm": "token_bucket",

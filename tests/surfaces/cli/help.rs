@@ -12,9 +12,7 @@ fn the_help_lists_every_setting_with_default_and_sources() {
     let output = run(&mut turnstile(&["config", "show", "--json", "--memory"]));
     let settings: Value = serde_json::from_str(&output.stdout).unwrap();
     let text = help.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
-    let current =
-        settings.as_object().unwrap().iter().filter(|(_, row)| row.get("replacedBy").is_none());
-    for (key, row) in current {
+    for (key, row) in settings.as_object().unwrap() {
         assert!(text.contains(&format!("--{}", key.replace('_', "-"))), "{key}\n{}", help.stdout);
         // Skipped: settings without a default, those that depend on the machine, and `memory`.
         let is_fixed = key != "shards" && key != "threads";

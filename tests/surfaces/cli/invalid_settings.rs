@@ -41,6 +41,24 @@ fn an_unknown_variable_is_refused_with_a_suggestion() {
 }
 
 #[test]
+fn the_former_key_of_a_setting_has_no_variable_and_no_flag() {
+    let errors = config_errors("memory = true", &[("TURNSTILE_MAX_CONNECTIONS", "2")], &[]);
+    let expected = "TURNSTILE_MAX_CONNECTIONS in the environment is not a setting; did you mean \
+                    TURNSTILE_MAX_KEYS?";
+    assert_eq!(errors, [expected]);
+    let errors = config_errors("memory = true", &[], &["--max-connections=2"]);
+    assert!(errors[0].contains("unexpected argument '--max-connections"), "{errors:?}");
+}
+
+#[test]
+fn a_file_must_not_have_both_keys_of_a_setting() {
+    let errors = config_errors("memory = true\nmax_connections = 1\nmax_keys = 2", &[], &[]);
+    let expected = "node.toml: max_connections is the former name of max_keys, which is set too; \
+                    remove max_connections";
+    assert_eq!(errors, [expected]);
+}
+
+#[test]
 fn invalid_values_are_refused_with_source_value_and_rule() {
     let file = "data = \"\"\nlisten = \"node:7878\"\nshards = 0\nmax_keys = \
                 \"5k\"\nexpected_node = 17\nlog = [1]\n";

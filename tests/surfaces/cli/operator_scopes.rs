@@ -43,7 +43,7 @@ fn limits_of_scopes_are_apart_from_those_of_their_connections() {
     assert_eq!(node.run(&["limits", "get", "test/app"]).code, Some(1));
     node.succeed("limits set test/app --limit 9/1h");
     let set = json_of(&node, "limits set test/app --scope site/a* --limit 4/1h");
-    assert_eq!((&set["scope"], &set["hasReplaced"]), (&json!("site/a*"), &json!(false)));
+    assert_eq!(set["hasReplaced"], false);
     for (scope, pattern) in [("site/acme", ["app", "site/a*"]), ("site/b", ["*", "site/*"])] {
         let policy = json_of(&node, &format!("limits get test/app --scope {scope}"));
         assert_eq!([&policy["connection"], &policy["scope"]], pattern);

@@ -41,6 +41,21 @@ fn flags_override_the_environment_which_overrides_the_file() {
 }
 
 #[test]
+fn a_stored_file_may_have_the_former_key_of_a_setting() {
+    let directory = temporary_directory();
+    let file = directory.path().join("node.toml");
+    std::fs::write(&file, "memory = true\nmax_connections = 2\n").unwrap();
+    for (flags, expected) in [(&[][..], 2), (&["--max-keys=3"], 3)] {
+        let shown =
+            run(turnstile(&["config", "show", "--json", "--config"]).arg(&file).args(flags));
+        assert_eq!(shown.code, Some(0), "{}", shown.stderr);
+        assert!(shown.stderr.contains("rename it to max_keys"), "{}", shown.stderr);
+        let settings: Value = serde_json::from_str(&shown.stdout).unwrap();
+        assert_eq!(settings["max_keys"]["value"], expected);
+    }
+}
+
+#[test]
 fn the_table_names_the_source_of_each_setting() {
     let directory = temporary_directory();
     let file = directory.path().join("node.toml");

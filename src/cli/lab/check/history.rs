@@ -237,7 +237,7 @@ pub(crate) struct Deferred {
 }
 
 /// A call starts. The order numbers are optional: either all are given, or none. Their aliases are
-/// deprecated names, which recorded histories still have.
+/// the names in older stored histories.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Granted {

@@ -39,7 +39,6 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use crate::cli::deprecated;
 use crate::spelling::{self, FileBound};
 use history::BadLine;
 
@@ -94,7 +93,7 @@ pub(crate) enum CheckError {
 pub(crate) fn run(args: &CheckArgs) -> Result<ExitCode, CheckError> {
     let verdict = judge_file(&args.history)?;
     let answer = if args.json {
-        serde_json::to_string(&deprecated::json::check(verdict.summary()))
+        serde_json::to_string(&verdict.summary())
             .map(|line| format!("{line}\n"))
             .map_err(io::Error::from)
     } else {

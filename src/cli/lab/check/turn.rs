@@ -18,7 +18,7 @@ use super::verdict::Finding;
 pub(super) fn inversions(connection: &ConnectionHistory) -> [Option<Finding>; 2] {
     let finding = |times: u64, what: &str| {
         let what = format!("{}: {what}, {times} times by the owner's numbers", connection.name);
-        (times > 0).then_some(Finding { times, ..Finding::overall(what).on(&connection.name) })
+        (times > 0).then_some(Finding { times, ..Finding::overall(what) })
     };
     let priority = count_pairs(connection, |_| None, order::priority_inversions);
     let fifo = count_pairs(connection, |attempt| attempt.tenant.as_deref(), order::fifo_inversions);

@@ -25,23 +25,16 @@ pub(crate) struct Finding {
     pub(super) at: Option<Duration>,
     pub(super) what: String,
     pub(super) times: u64,
-    /// `None` if it is not about one connection.
-    pub(super) connection: Option<String>,
 }
 
 impl Finding {
     pub(crate) const fn new(at: Duration, what: String) -> Self {
-        Self { at: Some(at), what, times: 1, connection: None }
+        Self { at: Some(at), what, times: 1 }
     }
 
     /// A finding about the whole run.
     pub(crate) const fn overall(what: String) -> Self {
-        Self { at: None, what, times: 1, connection: None }
-    }
-
-    /// The same finding, about this connection.
-    pub(crate) fn on(self, connection: &str) -> Self {
-        Self { connection: Some(connection.to_owned()), ..self }
+        Self { at: None, what, times: 1 }
     }
 }
 
@@ -174,10 +167,7 @@ pub(crate) struct Summary {
 fn guarantees(history: &History, granted: usize, pauses: Vec<Finding>) -> Vec<Guarantee> {
     let connections = &history.connections;
     let all = |find: &dyn Fn(&ConnectionHistory) -> Vec<Finding>| {
-        let found = connections.iter().flat_map(|connection| {
-            find(connection).into_iter().map(|finding| finding.on(&connection.name))
-        });
-        found.collect::<Vec<_>>()
+        connections.iter().flat_map(find).collect::<Vec<_>>()
     };
     let in_scopes_too = |find: &dyn Fn(&ConnectionHistory) -> Vec<Finding>| {
         all(&|connection| {
@@ -289,16 +279,6 @@ impl Verdict {
     pub(crate) fn count(&self, name: &str) -> u64 {
         let named = self.guarantees.iter().find(|guarantee| guarantee.name == name);
         named.map_or(0, Guarantee::count)
-    }
-
-    /// How many times the guarantee of this name was violated on one connection.
-    pub(crate) fn count_on(&self, connection: &str, name: &str) -> u64 {
-        let named = self.guarantees.iter().filter(|guarantee| guarantee.name == name);
-        named
-            .flat_map(|guarantee| &guarantee.violations)
-            .filter(|finding| finding.connection.as_deref() == Some(connection))
-            .map(|finding| finding.times)
-            .sum()
     }
 
     fn waste_percent(&self) -> Option<f64> {

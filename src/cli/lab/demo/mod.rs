@@ -48,7 +48,7 @@ use super::connections::{self, ConnectionSpec, ConnectionsError};
 use super::load::{Call, Load, RecordError, Recorder};
 use super::platform::{self, CallError, PlatformClient};
 use crate::cli::admin::CommandError;
-use crate::cli::{deprecated, shutdown, time};
+use crate::cli::{shutdown, time};
 use crate::client::{AllocationError, ConnectError};
 use crate::engine::model::invalid::InvalidInput;
 
@@ -238,7 +238,7 @@ pub(crate) async fn run(args: DemoArgs) -> Result<ExitCode, DemoError> {
         killed,
         lasted,
     };
-    let json = args.json.then(|| deprecated::json::demo(JsonResults::new(&results), &verdict));
+    let json = args.json.then(|| JsonResults::new(&results));
     let json = json.as_ref().map(serde_json::to_string).transpose();
     json.map_err(io::Error::from)
         .and_then(|json| output::print(|palette| results.page(palette), json))

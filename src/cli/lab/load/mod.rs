@@ -25,7 +25,6 @@ use super::platform::{CallError, PlatformClient};
 use crate::Connection;
 use crate::cli::admin::{self, CommandError, KeyArgs, LimitsArgs, NodesArgs, address};
 use crate::cli::client::ScopingArgs;
-use crate::cli::deprecated;
 use crate::cli::operate::statuses;
 use crate::cli::shutdown::Signals;
 use crate::cli::time;
@@ -205,7 +204,7 @@ pub(crate) async fn run(args: LoadArgs) -> Result<ExitCode, LoadError> {
     load.stop().await?;
     recorder.finish()?;
     let text = if args.json {
-        admin::json_line(&deprecated::json::load(JsonReport::new(&recorder, lasted, &args)))?
+        admin::json_line(&JsonReport::new(&recorder, lasted, &args))?
     } else {
         report::page(&recorder, lasted, &args, workers)
     };

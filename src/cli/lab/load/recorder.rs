@@ -155,7 +155,7 @@ impl Recorder {
             request.enqueued = at;
             state.stats(request).counts.waiting += 1;
         }
-        // Only a quota needs this line, which the checkers of former releases would refuse.
+        // Only a quota needs this line.
         if state.history.is_some() && !state.has_clock && limits::has_quota(connection) {
             state.has_clock = true;
             state.write(|| Line::Clock {

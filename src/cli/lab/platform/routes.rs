@@ -17,7 +17,6 @@ use serde_json::json;
 use super::connection::Connection;
 use super::report::{PlatformAnswer, Report};
 use super::window::Window;
-use crate::cli::deprecated;
 use crate::cli::lab::connections::ConnectionSpec;
 use crate::cli::time::Stopwatch;
 
@@ -100,7 +99,7 @@ pub(super) fn router(platforms: Arc<Platforms>) -> Router {
 }
 
 async fn report(State(platforms): State<Arc<Platforms>>) -> Response {
-    Json(deprecated::json::platform_report(platforms.report())).into_response()
+    Json(platforms.report()).into_response()
 }
 
 async fn call_bare(

@@ -31,7 +31,7 @@ fn each_scope_has_its_own_limits_and_its_own_cost() {
     let calls = [call(1, &["a", "site"], 0, 1), call(2, &["b", "site"], 0, 2)];
     assert_eq!(judged(&[calls.concat(), call(3, &["a"], 0, 3)]).outcome(), Outcome::Holds);
     let over = judged(&[calls.concat(), call(3, &["c", "site"], 0, 3)]);
-    assert_eq!(over.count_on("p/c", "limit"), 1);
+    assert_eq!(over.count("limit"), 1);
     assert!(over.to_string().contains("p/c, scope \"site\": 3 units started within 5s"), "{over}");
     let mut costly = within(&["a"]);
     costly["scopes"][0]["cost"] = 2.into();
