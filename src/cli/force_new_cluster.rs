@@ -163,7 +163,7 @@ async fn recover_running(
         let reply = async {
             let mut client = RecoveryServiceClient::new(nodes.connect(address).await?);
             let reply = client.force_new_cluster(ForceNewClusterRequest { cluster }).await;
-            reply.map(tonic::Response::into_inner).map_err(|status| refusal(&status))
+            reply.map(tonic::Response::into_inner).map_err(|status| admin::status_message(&status))
         };
         let reply = timeout(within, reply).await;
         reply.unwrap_or_else(|_| Err(format!("no reply within {within:?}"))).map_err(failed)
@@ -182,15 +182,6 @@ async fn recover_running(
     let cluster = call(Some(found.cluster), FORCE_TIMEOUT).await?.new_cluster.unwrap_or_default();
     print(&format!("Done: this node now leads cluster {}.\n", printable(&cluster)))?;
     Ok(ExitCode::SUCCESS)
-}
-
-fn refusal(status: &tonic::Status) -> String {
-    if status.code() == tonic::Code::Unimplemented {
-        return "it cannot be recovered while it runs: give the public address, not the peer \
-                address; stop a node of release 0.1.0, and use --data"
-            .to_owned();
-    }
-    admin::status_message(status)
 }
 
 /// What a running node would report of itself.

@@ -7,8 +7,6 @@
 mod flags;
 mod key;
 mod nodes;
-mod release;
-mod scopes;
 
 use std::io::{self, Write as _};
 use std::time::Duration;
@@ -28,8 +26,6 @@ pub(crate) use self::nodes::{
     CredentialsArgs, DEFAULT_NODE, NODES_VARIABLE, NodeResult, Nodes, NodesArgs, REPLY_TIMEOUT,
     address, call_all, call_first_available, call_one, can_try_next_node, refusal,
 };
-pub(crate) use self::release::check_release;
-pub(crate) use self::scopes::{call_about, require_scopes};
 pub(crate) use crate::spelling::{limit as parse_limit, printable};
 
 /// The error of a command that calls nodes.
@@ -97,8 +93,8 @@ impl CommandError {
 pub(crate) fn status_message(status: &tonic::Status) -> String {
     printable(match (status.message(), status.code()) {
         ("", Code::Unimplemented) => {
-            "the node does not know this call: it runs a former release, or this is its port for \
-             peers and not that of --listen"
+            "the node does not know this call: this is its port for peers and not that of \
+             --listen, or its release is older than this command"
         }
         ("", code) => code.description(),
         (message, _) => message,

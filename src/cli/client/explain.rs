@@ -83,7 +83,7 @@ fn page(explained: &Explained) -> String {
     };
     let waited = seconds(*waited);
     let blocker = || Some(describe_blocker(blocked_by.as_ref()?, scope.as_ref()));
-    // The causes of previous releases do not tell where a limit comes from.
+    // A full limit without details is described as in the refusal of a try.
     let is_plain =
         |cause: &Cause| cause.kind == CauseKind::Limit && cause.details == CauseDetails::default();
     let cause = cause.as_ref().filter(|cause| !is_plain(cause));

@@ -10,8 +10,7 @@ use super::budgets::Fill;
 use super::limits::list_of;
 use super::overview::describe_node;
 use crate::cli::admin::{
-    self, CommandError, ConnectionArgs, Nodes, NodesArgs, call_about, call_first_available,
-    printable, seconds,
+    self, CommandError, ConnectionArgs, Nodes, NodesArgs, call_first_available, printable, seconds,
 };
 use crate::cli::table::{Row, table};
 use crate::engine::accounting::limiter::Share;
@@ -103,7 +102,7 @@ pub(super) struct Busiest {
     /// The owners that did not reply.
     missing: Vec<NodeId>,
     names: BTreeMap<NodeId, String>,
-    /// The number of waiters in the whole cluster. Former releases do not report it.
+    /// The number of waiters in the whole cluster.
     pub(super) waiters: Option<u64>,
 }
 
@@ -216,7 +215,7 @@ pub(super) async fn fetch_one(
     key: &ConnectionKey,
 ) -> Result<v1::GetConnectionResponse, CommandError> {
     let request = v1::GetConnectionRequest { key: Some(to_key(key)) };
-    let reply = call_about(nodes, key, request, async |channel, request| {
+    let reply = call_first_available(nodes, request, async |channel, request| {
         AdminServiceClient::new(channel).get_connection(request).await
     });
     reply.await
@@ -243,7 +242,7 @@ async fn show(args: ConnectionArgs) -> Result<ExitCode, CommandError> {
 }
 
 /// Why the first request of a connection waits, and when it and the last one will probably start.
-/// Empty if none waits, or a former release cannot tell.
+/// Empty if none waits, or no node replies.
 async fn outlook(nodes: &Nodes, report: &ConnectionReport) -> String {
     if report.waiters() == 0 || report.key.scope().is_some() {
         return String::new();

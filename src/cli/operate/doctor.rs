@@ -4,7 +4,6 @@ use std::io::{self, IsTerminal as _};
 use std::process::ExitCode;
 
 use serde_json::{Value, json};
-use tonic::{Code, Status};
 
 use crate::cli::admin::{self, CommandError, Nodes, NodesArgs, call_first_available, printable};
 use crate::cli::local::running_nodes;
@@ -120,7 +119,7 @@ pub(crate) async fn run(args: DoctorArgs) -> Result<ExitCode, CommandError> {
 async fn diagnose(nodes: &Nodes) -> Result<DiagnoseResponse, CommandError> {
     let mut diagnosis =
         call_first_available(nodes, DiagnoseRequest {}, async |channel, request| {
-            RecoveryServiceClient::new(channel).diagnose(request).await.map_err(skip_former_release)
+            RecoveryServiceClient::new(channel).diagnose(request).await
         })
         .await?;
     if let Some(address) = nodes.flag_value() {
@@ -160,16 +159,6 @@ fn with_node_flag(remedy: &str, address: &str) -> String {
         if is_command { format!("{part} --node {}", shell_word(address)) } else { part.to_owned() }
     };
     remedy.split('`').map(complete).collect::<Vec<_>>().join("`")
-}
-
-/// Has the command try the next node.
-fn skip_former_release(status: Status) -> Status {
-    if status.code() != Code::Unimplemented {
-        return status;
-    }
-    Status::unavailable(
-        "its release has no doctor, so ask a node that is upgraded, or run `turnstile status`",
-    )
 }
 
 fn page(diagnosis: &DiagnoseResponse, palette: Palette) -> String {

@@ -6,15 +6,13 @@ use serde_json::json;
 
 use super::named;
 use crate::cli::admin::{
-    self, CommandError, ConnectionArgs, LimitsArgs, Nodes, NodesArgs, PatternArgs, call_about,
+    self, CommandError, ConnectionArgs, LimitsArgs, Nodes, NodesArgs, PatternArgs,
     call_first_available, platform, printable,
 };
 use crate::cli::table::{Row, table};
-use crate::engine::accounting::ledger::Level;
 use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::pattern::LimitPattern;
 use crate::engine::model::rate::{Limits, RateLimit};
-use crate::engine::model::warnings;
 use crate::wire::admin::{parse_policy, to_pattern, to_policy};
 use crate::wire::fields::{parse_limit, to_key};
 use crate::wire::json::{JsonPolicies, JsonPolicy, JsonPolicySet};
@@ -113,22 +111,13 @@ async fn set(args: SetArgs) -> Result<(), CommandError> {
     let nodes = args.nodes.resolve()?;
     let pattern = args.pattern.into_pattern();
     let limits = args.limits.limits()?;
-    // A former release refuses the other new kinds of limits by itself.
-    let following = limits.iter().filter(|limit| limit.is_following());
-    admin::check_release(&nodes, Level::of_limits(following)).await?;
     let policy = to_policy(&pattern, &limits);
     let request = v1::SetLimitsRequest { policy: Some(policy) };
-    let set = call_about(&nodes, pattern.borrow(), request, async |channel, request| {
+    let set = call_first_available(&nodes, request, async |channel, request| {
         AdminServiceClient::new(channel).set_limits(request).await
     });
     let set = set.await?;
-    // A node of a former release warns of nothing.
-    let warnings = if set.warnings.is_empty() {
-        warnings::of_policy(&pattern, &limits)
-    } else {
-        set.warnings.clone()
-    };
-    for warning in &warnings {
+    for warning in &set.warnings {
         admin::warn(warning);
     }
     admin::write(&if args.json {
@@ -161,7 +150,7 @@ async fn get(args: ConnectionArgs) -> Result<(), CommandError> {
     let nodes = args.nodes.resolve()?;
     let key = args.key.into_key();
     let request = v1::GetLimitsRequest { key: Some(to_key(&key)) };
-    let policies = call_about(&nodes, &key, request, async |channel, request| {
+    let policies = call_first_available(&nodes, request, async |channel, request| {
         AdminServiceClient::new(channel).get_limits(request).await
     });
     let policy = parse_policy("policy", policies.await?.policy)?;
@@ -231,7 +220,7 @@ async fn delete(args: DeleteArgs) -> Result<(), CommandError> {
     let nodes = args.nodes.resolve()?;
     let pattern = args.pattern.into_pattern();
     let request = v1::DeleteLimitsRequest { pattern: Some(to_pattern(&pattern)) };
-    let deleted = call_about(&nodes, pattern.borrow(), request, async |channel, request| {
+    let deleted = call_first_available(&nodes, request, async |channel, request| {
         AdminServiceClient::new(channel).delete_limits(request).await
     });
     deleted.await?;

@@ -7,8 +7,8 @@ use serde_json::json;
 use super::connections::fetch_one;
 use super::named;
 use crate::cli::admin::{
-    self, CommandError, ConnectionArgs, Nodes, call_about, pause_duration as pause_span, printable,
-    seconds, warn_of_pattern,
+    self, CommandError, ConnectionArgs, Nodes, call_first_available, pause_duration as pause_span,
+    printable, seconds, warn_of_pattern,
 };
 use crate::engine::model::key::ConnectionKey;
 use crate::wire::fields::{to_duration, to_key};
@@ -49,14 +49,14 @@ pub(crate) async fn pause(args: PauseArgs) -> Result<(), CommandError> {
                 key: Some(to_key(&key)),
                 pause: Some(to_duration(span)),
             };
-            let paused = call_about(&nodes, &key, request, async |channel, request| {
+            let paused = call_first_available(&nodes, request, async |channel, request| {
                 AdminServiceClient::new(channel).penalize_connection(request).await
             });
             paused.await.map(drop)?;
         }
         None => {
             let request = v1::PauseConnectionRequest { key: Some(to_key(&key)) };
-            let paused = call_about(&nodes, &key, request, async |channel, request| {
+            let paused = call_first_available(&nodes, request, async |channel, request| {
                 AdminServiceClient::new(channel).pause_connection(request).await
             });
             paused.await.map(drop)?;
@@ -89,9 +89,8 @@ pub(crate) async fn resume(args: ConnectionArgs) -> Result<(), CommandError> {
     let key = key.into_key();
     let nodes = nodes.resolve()?;
     warn_of_pattern(&key);
-    let resumed = call_about(
+    let resumed = call_first_available(
         &nodes,
-        &key,
         v1::ResumeConnectionRequest { key: Some(to_key(&key)) },
         async |channel, request| AdminServiceClient::new(channel).resume_connection(request).await,
     );

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::named;
 use crate::cli::admin::{
-    self, CommandError, ConnectionArgs, Nodes, call_about, printable, warn_of_pattern,
+    self, CommandError, ConnectionArgs, Nodes, call_first_available, printable, warn_of_pattern,
 };
 use crate::cli::state::fetch_page;
 use crate::engine::model::key::ConnectionKey;
@@ -69,7 +69,7 @@ pub(crate) async fn reset(args: ResetArgs) -> Result<(), CommandError> {
 
 async fn reset_one(nodes: &Nodes, key: &ConnectionKey) -> Result<(), CommandError> {
     let request = v1::ResetConnectionRequest { key: Some(to_key(key)) };
-    let reset = call_about(nodes, key, request, async |channel, request| {
+    let reset = call_first_available(nodes, request, async |channel, request| {
         AdminServiceClient::new(channel).reset_connection(request).await
     });
     reset.await.map(drop)

@@ -74,7 +74,7 @@ pub(crate) async fn run(args: StatusArgs) -> Result<ExitCode, CommandError> {
     Ok(if is_healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// The different causes and remedies that the nodes report. A node of release 0.1.0 reports none.
+/// The different causes and remedies that the nodes report.
 pub(crate) async fn outages(nodes: &Nodes) -> BTreeSet<String> {
     let outage = async |address: &String| {
         let mut client = RecoveryServiceClient::new(nodes.connect(address).await.ok()?);

@@ -8,14 +8,11 @@ use std::path::{Path, PathBuf};
 use serde_json::json;
 use tonic::Code;
 
-use super::{StateError, explain_former_release, fetch_page};
-use crate::cli::admin::{
-    self, CommandError, Nodes, NodesArgs, call_first_available, json_line, require_scopes,
-};
-use crate::client::NodeChannel;
+use super::{StateError, fetch_page};
+use crate::cli::admin::{self, CommandError, Nodes, NodesArgs, call_first_available, json_line};
 use crate::engine::accounting::ledger::{MAX_POLICIES, MAX_RESOURCES, MAX_UPSTREAMS};
 use crate::export::input::{MAX_FILE_BYTES, too_large};
-use crate::export::reader::{self, Export, Parts, PlacedSetting, ReadError, has_scope};
+use crate::export::reader::{self, Export, Parts, PlacedSetting, ReadError};
 use crate::wire::v1;
 use crate::wire::v1::state_entry::Entry;
 use crate::wire::v1::state_service_client::StateServiceClient;
@@ -56,11 +53,6 @@ pub(crate) async fn import(args: ImportArgs) -> Result<(), StateError> {
         Err(ReadError::Io(source)) => return Err(StateError::Unreadable { path, source }),
         Err(ReadError::Invalid(problem)) => return Err(StateError::Invalid { file, problem }),
     };
-    if let Some(entry) = export.first_scoped.clone() {
-        // A cluster without scopes would refuse only after it has merged the parts before this one.
-        let checked = request(&export, vec![entry]);
-        send(&nodes, v1::ImportStateRequest { validate_only: true, ..checked }).await?;
-    }
     let mut settings = Parts::default();
     for setting in &export.settings {
         settings.push(&setting.message);
@@ -110,15 +102,10 @@ async fn send(
     nodes: &Nodes,
     request: v1::ImportStateRequest,
 ) -> Result<v1::ImportStateResponse, CommandError> {
-    let has_scopes = request.entries.iter().any(has_scope);
-    let sent = call_first_available(nodes, request, async |channel: NodeChannel, request| {
-        if has_scopes {
-            // An operator may use every platform.
-            require_scopes(channel.clone(), "any").await?;
-        }
+    let sent = call_first_available(nodes, request, async |channel, request| {
         StateServiceClient::new(channel).import_state(request).await
     });
-    sent.await.map_err(explain_former_release)
+    sent.await
 }
 
 /// The problem of the first setting that a node refuses, such as an upstream on a private host.

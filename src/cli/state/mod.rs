@@ -69,14 +69,5 @@ pub(super) async fn fetch_page(
     let page = call_first_available(nodes, request, async |channel, request| {
         StateServiceClient::new(channel).export_state(request).await
     });
-    page.await.map_err(explain_former_release)
-}
-
-/// A node of a former release has no such call, and sends no reason.
-fn explain_former_release(error: CommandError) -> CommandError {
-    if let CommandError::Refused { address, code: code @ tonic::Code::Unimplemented, .. } = error {
-        let reason = "this node's release has no export and import; upgrade it".to_owned();
-        return CommandError::Refused { address, code, reason };
-    }
-    error
+    page.await
 }

@@ -20,7 +20,6 @@ use crate::gateway::{
 use crate::settings::presets;
 use crate::spelling::{Redacted, without_secrets};
 use crate::wire::fields::BadField;
-use crate::wire::upstream::needed_level;
 use crate::wire::v1;
 use crate::wire::v1::admin_service_client::AdminServiceClient;
 
@@ -141,7 +140,6 @@ async fn set(args: SetArgs) -> Result<(), CommandError> {
     let (_, upstream) = parse_upstream(message.clone())
         .map_err(|bad| CommandError::InvalidFlags { reason: describe(&bad) })?;
     let warnings: Vec<String> = warnings.iter().map(describe).collect();
-    admin::check_release(&nodes, needed_level(&message)).await?;
     let request = v1::SetUpstreamRequest { upstream: Some(message) };
     let set = call_first_available(&nodes, request, async |channel, request| {
         AdminServiceClient::new(channel).set_upstream(request).await

@@ -53,8 +53,6 @@ pub struct Export {
     pub settings: Vec<PlacedSetting>,
     pub pauses: Parts,
     pub charges: Parts,
-    /// The first entry with a scope, by which an import finds out whether the cluster has scopes.
-    pub first_scoped: Option<v1::StateEntry>,
     /// How many of the entries in `charges` are those of scopes.
     pub charged_scopes: usize,
     /// What its policies probably do not do as they were meant.
@@ -132,7 +130,6 @@ pub fn read(source: impl Read) -> Result<Export, ReadError> {
         settings: Default::default(),
         pauses: Default::default(),
         charges: Default::default(),
-        first_scoped: Default::default(),
         charged_scopes: Default::default(),
         warnings: Default::default(),
     };
@@ -161,9 +158,8 @@ impl Export {
         let message = message.map_err(|bad| {
             ReadError::Invalid(format!("{}: {}", place(), printable(&bad.to_string())))
         })?;
-        if has_scope(&message) {
-            self.first_scoped.get_or_insert_with(|| message.clone());
-            self.charged_scopes += usize::from(matches!(message.entry, Some(Entry::Charges(_))));
+        if let Some(Entry::Charges(v1::ConnectionCharges { key: Some(key), .. })) = &message.entry {
+            self.charged_scopes += usize::from(!key.scope.is_empty());
         }
         if let Some(Entry::Limits(policy)) = &message.entry
             && let Ok((pattern, limits)) = parse_policy("limits", Some(policy.clone()))
@@ -196,19 +192,6 @@ impl Export {
         );
         Err(invalid(number, &problem))
     }
-}
-
-/// Whether an entry is about scopes instead of connections.
-pub fn has_scope(message: &v1::StateEntry) -> bool {
-    let scope = match &message.entry {
-        Some(Entry::Limits(policy)) => policy.pattern.as_ref().map(|pattern| &pattern.scope),
-        Some(
-            Entry::Pause(v1::ConnectionPause { key, .. })
-            | Entry::Charges(v1::ConnectionCharges { key, .. }),
-        ) => key.as_ref().map(|key| &key.scope),
-        Some(Entry::Allocation(_) | Entry::Upstream(_)) | None => None,
-    };
-    scope.is_some_and(|scope| !scope.is_empty())
 }
 
 fn check_header(header: Header) -> Result<Header, ReadError> {
