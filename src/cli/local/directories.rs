@@ -1,8 +1,8 @@
 //! The directories in which the programs of a user find their node.
 //!
 //! Only the home directory is the same however the user logged in: a cron job has no
-//! `XDG_RUNTIME_DIR`, `/run/user` is removed at logout, and `TMPDIR` differs. Former releases know
-//! only the runtime directory, so it is used as well.
+//! `XDG_RUNTIME_DIR`, `/run/user` is removed at logout, and `TMPDIR` differs. The runtime
+//! directory serves the programs that have no home directory.
 //!
 //! Promises: no directory is returned in which another user could replace a file.
 
@@ -28,10 +28,8 @@ const OTHERS_WRITE: u32 = 0o002;
 pub(super) struct Directories {
     /// Has the records of the nodes. `None` without a home directory that the user can write to.
     pub(super) home: Option<PathBuf>,
-    /// Where a former release looks for sockets in this environment.
+    /// Has the sockets and logs of the nodes.
     pub(super) runtime: Option<PathBuf>,
-    /// Where it looks without a login session, if that is another directory.
-    pub(super) without_session: Option<PathBuf>,
 }
 
 impl Directories {
@@ -45,14 +43,14 @@ impl Directories {
         let stated = std::env::var_os("XDG_RUNTIME_DIR").map(PathBuf::from);
         let usual = PathBuf::from(format!("/run/user/{user}"));
         let of_session = stated.into_iter().chain([usual]).find(|path| path.is_dir());
-        // Any user can create this one first. That must not keep this user from having a node.
-        let temporary = private(&std::env::temp_dir().join(format!("turnstile-{user}")));
-        let (runtime, without_session) = match of_session {
-            Some(path) => (Some(private(&path.join("turnstile"))?), temporary.ok()),
-            None if home.is_some() => (temporary.ok(), None),
-            None => (Some(temporary?), None),
+        let temporary = || private(&std::env::temp_dir().join(format!("turnstile-{user}")));
+        let runtime = match of_session {
+            Some(path) => Some(private(&path.join("turnstile"))?),
+            // Any user can create this one first. That must not keep this user from having a node.
+            None if home.is_some() => temporary().ok(),
+            None => Some(temporary()?),
         };
-        Ok(Self { home, runtime, without_session })
+        Ok(Self { home, runtime })
     }
 }
 

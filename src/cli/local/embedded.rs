@@ -25,7 +25,7 @@ pub(crate) struct EmbeddedRecord {
 
 impl EmbeddedRecord {
     pub(crate) fn create(ready: &Ready) -> Option<Self> {
-        let Directories { home, runtime, .. } = Directories::open().ok()?;
+        let Directories { home, runtime } = Directories::open().ok()?;
         let directory = home.or(runtime)?;
         // Removes the records of killed nodes, so that they do not pile up.
         running_in(&directory);
@@ -43,12 +43,12 @@ impl Drop for EmbeddedRecord {
 
 /// The embedded nodes of this user on this machine, the newest first, and then the local node.
 pub(crate) fn running_nodes() -> Vec<Ready> {
-    let Ok(Directories { home, runtime, without_session }) = Directories::open() else {
+    let Ok(Directories { home, runtime }) = Directories::open() else {
         return Vec::new();
     };
     let local = home.as_ref().and_then(|home| read_if_held(&home.join(OF_LOCAL_NODE)).ok()?);
     let local = local.and_then(|line| serde_json::from_str(&line).ok());
-    let directories = [home, runtime, without_session].into_iter().flatten();
+    let directories = [home, runtime].into_iter().flatten();
     directories.flat_map(|directory| running_in(&directory)).chain(local).collect()
 }
 

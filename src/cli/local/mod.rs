@@ -117,7 +117,7 @@ pub(crate) fn find_or_start(args: &LocalArgs) -> Result<Ready, LocalError> {
     if let Some(ready) = find(record.as_deref(), &sockets)?.filter(|_| !args.reset) {
         return Ok(ready);
     }
-    // Former releases take only the second lock.
+    // A program without a home directory takes only the second lock.
     let locked = || directories.home.iter().chain(&directories.runtime);
     let _guards: Vec<File> =
         locked().map(|path| directories::lock(path)).collect::<Result<_, _>>()?;
@@ -152,20 +152,15 @@ pub(crate) fn find_or_start(args: &LocalArgs) -> Result<Ready, LocalError> {
     let log = locked().next_back().map(|directory| directory.join(format!("{name}.log")));
     let ready = start(&flags, &log.unwrap_or_default())?;
     sockets.remember(socket);
-    sockets.link_for_former_releases();
     Ok(ready)
 }
 
 /// Returns the node that runs, if there is one.
 fn find(record: Option<&Path>, sockets: &Sockets) -> Result<Option<Ready>, LocalError> {
-    let found = match record.map(record::find).transpose()?.flatten() {
-        Some(ready) => Some(ready),
-        None => sockets.find()?,
-    };
-    if found.is_some() {
-        sockets.link_for_former_releases();
+    match record.map(record::find).transpose()?.flatten() {
+        Some(ready) => Ok(Some(ready)),
+        None => sockets.find(),
     }
-    Ok(found)
 }
 
 /// Ends a node in order, and waits until another one can start.

@@ -27,7 +27,7 @@ pub(super) const END_TIMEOUT: Duration = Duration::from_secs(15);
 /// The pause between two checks whether a node has ended.
 pub(super) const END_PAUSE: Duration = Duration::from_millis(10);
 
-/// The field that a record has beside those of the ready line. Releases before 0.4.0 lack it.
+/// The field that a record has beside those of the ready line. Records stored before 0.4.0 lack it.
 const SAVES_CHECKPOINTS: &str = "saves_checkpoints";
 
 type Fields = serde_json::Map<String, serde_json::Value>;
@@ -97,8 +97,8 @@ pub(super) fn is_abandoned(path: &Path) -> bool {
 
 /// The path of the next node's checkpoint. Only valid if no node runs.
 ///
-/// The file stays only if the last node has saved it, and has ended while it was used. A node of a
-/// previous release saves none, so an earlier checkpoint would lack that node's charges.
+/// The file stays only if the last node has saved it, and has ended while it was used. If the
+/// record lacks [`SAVES_CHECKPOINTS`], the checkpoint is from an earlier node and lacks charges.
 ///
 /// # Errors
 /// If an outdated checkpoint cannot be removed.

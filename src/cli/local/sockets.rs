@@ -1,10 +1,8 @@
-//! The sockets at which a shared node reports its address. Former releases know no other way to
-//! find a node, or to be found.
+//! The socket at which a shared node reports its address, for programs without a home directory.
 //!
-//! A node binds one socket, in the runtime directory of the program that started it. Links lead
-//! there from two sides:
-//! - from other runtime directories, for the programs of former releases;
-//! - from the home directory, if the node has no record because it is of a former release.
+//! A node binds it in the runtime directory of the program that started it. If that program had no
+//! home directory, the node has no record. A link in the home directory then leads to the socket, so
+//! that the user's other logins find the same node.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};
@@ -21,7 +19,6 @@ use crate::cli::node::Ready;
 pub(super) struct Sockets {
     in_home: Option<PathBuf>,
     runtime: Option<PathBuf>,
-    without_session: Option<PathBuf>,
 }
 
 impl Sockets {
@@ -29,11 +26,7 @@ impl Sockets {
         let within = |directory: &Option<PathBuf>| {
             directory.as_ref().map(|directory| directory.join(format!("{name}.sock")))
         };
-        Self {
-            in_home: within(&directories.home),
-            runtime: within(&directories.runtime),
-            without_session: within(&directories.without_session),
-        }
+        Self { in_home: within(&directories.home), runtime: within(&directories.runtime) }
     }
 
     /// The socket that a new node binds. A node with a record in the home directory needs none.
@@ -61,10 +54,7 @@ impl Sockets {
     /// [`LocalError::Silent`] if it does not answer.
     pub(super) fn find(&self) -> Result<Option<Ready>, LocalError> {
         let remembered = self.remembered();
-        let all = remembered.iter().chain(&self.runtime).chain(&self.without_session);
-        // A program with a home directory follows no link in a runtime directory. It may lead to
-        // the node of another home directory, such as that of a test.
-        for socket in all.filter(|path| self.in_home.is_none() || is_socket(path)) {
+        for socket in remembered.iter().chain(&self.runtime) {
             if let Some(ready) = ask(socket)? {
                 self.remember(Some(socket));
                 return Ok(Some(ready));
@@ -79,16 +69,6 @@ impl Sockets {
             (Some(in_home), Some(socket)) => link(in_home, socket),
             (Some(in_home), None) => drop(fs::remove_file(in_home)),
             (None, _) => {}
-        }
-    }
-
-    /// Lets the programs of former releases find the node, unless they have another one.
-    pub(super) fn link_for_former_releases(&self) {
-        let Some(socket) = self.remembered().filter(|socket| is_socket(socket)) else { return };
-        for path in self.runtime.iter().chain(&self.without_session) {
-            if *path != socket && UnixStream::connect(path).is_err() {
-                link(path, &socket);
-            }
         }
     }
 

@@ -1,8 +1,8 @@
 //! `turnstile local`: one node for all programs of a user.
 
 use std::fs;
-use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
-use std::os::unix::net::{UnixListener, UnixStream};
+use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::net::UnixListener;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -13,9 +13,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use super::support::{CommandOutput, run, run_patiently};
-use crate::support::{
-    ServerProcess, memory_node, skip, temporary_directory, turnstile, wait_until,
-};
+use crate::support::{ServerProcess, skip, temporary_directory, turnstile, wait_until};
 
 /// A user with directories of its own. The node ends with it.
 struct User {
@@ -45,8 +43,8 @@ impl User {
         (!Path::new(&format!("/run/user/{}", geteuid().as_raw())).exists()).then_some(command)
     }
 
-    /// The directory in which a former release has its sockets without a login session.
-    fn former_directory(&self) -> PathBuf {
+    /// The runtime directory without a login session.
+    fn sessionless_directory(&self) -> PathBuf {
         self.temporary.path().join(format!("turnstile-{}", geteuid().as_raw()))
     }
 
@@ -130,11 +128,6 @@ impl Drop for FoundNode {
 fn ready_line(command: &mut Command) -> Value {
     let found = run(command);
     serde_json::from_str(&found.stdout).unwrap_or_else(|_| panic!("{}", found.stderr))
-}
-
-/// The node that a former release finds at this socket.
-fn found_by_former_release(socket: &Path) -> Value {
-    serde_json::from_reader(UnixStream::connect(socket).unwrap()).unwrap()
 }
 
 /// Makes it look to the next node as if the wall clock had moved on by this many hours.
@@ -323,42 +316,35 @@ fn all_logins_of_a_user_get_the_same_node() {
 }
 
 #[test]
-fn former_releases_find_the_node_with_and_without_a_session() {
+fn the_node_of_a_program_without_a_home_directory_is_found_from_other_logins() {
     let user = User::new();
-    let node = user.node();
-    assert_eq!(found_by_former_release(&user.socket()), node);
-    assert_eq!(found_by_former_release(&user.former_directory().join("node.sock")), node);
+    let login = temporary_directory();
+    let missing = user.home.path().join("missing");
+    let node = ready_line(user.command(&["local"]).env("HOME", missing));
+    assert_eq!(user.node(), node);
+    assert_eq!(ready_line(&mut user.in_login(login.path())), node);
 }
 
 #[test]
-fn the_node_of_a_former_release_is_found_from_other_logins() {
+fn a_program_without_a_home_directory_finds_the_node_of_its_runtime_directory() {
     let user = User::new();
-    let login = temporary_directory();
-    fs::DirBuilder::new().mode(0o700).create(user.former_directory()).unwrap();
-    // This is how a former release starts its node from cron.
-    let mut former = memory_node();
-    former.args(["--idle-timeout=1m", "--shared-socket"]);
-    let former = ServerProcess::start(former.arg(user.former_directory().join("node.sock")));
-    let node = former.ready.clone();
-    assert_eq!(user.node(), node);
-    assert_eq!(ready_line(&mut user.in_login(login.path())), node);
-    assert_eq!(found_by_former_release(&user.socket()), node);
-    user.kill_node();
-    fs::remove_file(user.socket()).unwrap();
+    let node = user.node();
+    let missing = user.home.path().join("missing");
+    assert_eq!(ready_line(user.command(&["local"]).env("HOME", missing)), node);
 }
 
 #[test]
 fn a_temporary_directory_that_others_can_change_is_not_used() {
     let user = User::new();
-    fs::create_dir(user.former_directory()).unwrap();
-    fs::set_permissions(user.former_directory(), fs::Permissions::from_mode(0o777)).unwrap();
-    let planted = UnixListener::bind(user.former_directory().join("node.sock")).unwrap();
+    fs::create_dir(user.sessionless_directory()).unwrap();
+    fs::set_permissions(user.sessionless_directory(), fs::Permissions::from_mode(0o777)).unwrap();
+    let planted = UnixListener::bind(user.sessionless_directory().join("node.sock")).unwrap();
     planted.set_nonblocking(true).unwrap();
     let mut command = user.without_session().unwrap_or_else(|| user.command(&["local"]));
     let node = FoundNode::by(&mut command);
     assert_eq!(user.node(), node.0);
     assert_eq!(planted.accept().unwrap_err().kind(), std::io::ErrorKind::WouldBlock);
-    assert_eq!(fs::read_dir(user.former_directory()).unwrap().count(), 1);
+    assert_eq!(fs::read_dir(user.sessionless_directory()).unwrap().count(), 1);
 }
 
 #[test]
