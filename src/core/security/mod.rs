@@ -18,12 +18,13 @@ mod server;
 #[cfg_attr(not(feature = "node"), allow(dead_code, reason = "only a node reports the expiry"))]
 mod validity;
 
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use rustls::RootCertStore;
 use rustls::crypto::CryptoProvider;
-use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::pem::{self, PemObject as _};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use thiserror::Error;
 
@@ -36,7 +37,7 @@ pub use self::peers::PeerTls;
 #[cfg(feature = "node")]
 pub use self::server::{ClientNames, TlsServer};
 use crate::events;
-use crate::spelling::{FileBound, Redacted, decode, safe_message};
+use crate::spelling::{FileBound, Redacted, as_utf8, safe_message};
 
 /// Enough for 100,000 callers, or for all public CAs many times over.
 #[doc(hidden)]
@@ -134,46 +135,50 @@ fn invalid(path: &Path, rule: String) -> SecurityError {
     SecurityError::Invalid { path: path.to_owned(), rule }
 }
 
-/// The text of a PEM file, as the library needs it.
-fn read_pem(path: &Path) -> Result<String, SecurityError> {
-    let bytes = read(path)?;
-    // Comments may be in any encoding. Files that were joined may each have had a byte order mark.
-    let text = decode(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
-    let lines = text.replace('\u{feff}', "").replace("----------", "-----\n-----");
-    Ok(lines.lines().flat_map(|line| [line.trim(), "\n"]).collect())
+/// The content of a PEM file. It is not validated as text, because comments may be in any encoding.
+fn read_pem(path: &Path) -> Result<Vec<u8>, SecurityError> {
+    let mut content = Vec::new();
+    let decoded = as_utf8(read(path)?.as_slice()).read_to_end(&mut content);
+    decoded.map_err(|reason| SecurityError::Unreadable { path: path.to_owned(), reason })?;
+    Ok(content)
 }
 
-/// Why a text has no valid block. The library's errors quote the text, which may be a key.
-fn not_pem(path: &Path, text: &str, what: &str) -> SecurityError {
-    let is_joined = |line: &str| line.contains("-----BEGIN") && line.contains("-----END");
-    let cause = if text.lines().any(is_joined) {
-        ": its lines are joined, so restore the line ends"
-    } else if text.contains("-----BEGIN") && !text.contains("-----END") {
-        ": it is cut off"
+/// The cause of an error of the library, whose own message quotes the file. That may be a key.
+const fn cause_of(error: &pem::Error) -> &'static str {
+    if matches!(error, pem::Error::NoItemsFound) {
+        "no line begins such a block"
+    } else if matches!(error, pem::Error::MissingSectionEnd { .. }) {
+        "no line ends its block, so it is cut off, or its lines are joined"
+    } else if matches!(error, pem::Error::IllegalSectionStart { .. }) {
+        "the first line of a block is damaged, or its lines are joined"
     } else {
-        ""
-    };
-    invalid(path, format!("has no {what} in PEM format{cause}"))
+        "a block is not valid base64"
+    }
 }
 
 fn private_key(path: &Path) -> Result<PrivateKeyDer<'static>, SecurityError> {
-    let text = read_pem(path)?;
-    if text.contains("BEGIN ENCRYPTED PRIVATE KEY") || text.contains("Proc-Type: 4,ENCRYPTED") {
-        let rule =
-            "has an encrypted key: decrypt it, such as by `openssl pkey -in FILE -out tls.key`";
-        return Err(invalid(path, rule.to_owned()));
-    }
-    PrivateKeyDer::from_pem_slice(text.as_bytes()).map_err(|_| not_pem(path, &text, "private key"))
+    PrivateKeyDer::from_pem_slice(&read_pem(path)?).map_err(|error| {
+        let cause = cause_of(&error);
+        let rule = format!(
+            "has no private key in PEM format: {cause}; if the key is encrypted, decrypt it, such \
+             as by `openssl pkey -in FILE -out tls.key`"
+        );
+        invalid(path, rule)
+    })
 }
 
 fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, SecurityError> {
-    let text = read_pem(path)?;
-    let found = CertificateDer::pem_slice_iter(text.as_bytes()).collect::<Result<Vec<_>, _>>();
+    let content = read_pem(path)?;
+    let refuse = |cause: &str| invalid(path, format!("has no certificate in PEM format: {cause}"));
+    let found = CertificateDer::pem_slice_iter(&content).collect::<Result<Vec<_>, _>>();
+    let found = found.map_err(|error| refuse(cause_of(&error)))?;
     // The library skips what it does not recognise, and a CA must not be missing silently.
-    let is_all =
-        |found: &Vec<_>| found.len() == text.matches("-----BEGIN CERTIFICATE-----").count();
-    let found = found.ok().filter(|found| !found.is_empty() && is_all(found));
-    found.ok_or_else(|| not_pem(path, &text, "certificate"))
+    if found.len() < String::from_utf8_lossy(&content).matches("-BEGIN CERTIFICATE-").count() {
+        let rule = "has a certificate that does not begin at the start of a line: remove what \
+                    precedes it, such as spaces or a byte order mark, or add a line end";
+        return Err(invalid(path, rule.to_owned()));
+    }
+    if found.is_empty() { Err(refuse(cause_of(&pem::Error::NoItemsFound))) } else { Ok(found) }
 }
 
 /// The CAs that the system trusts, so that they are updated with it and operators can add their

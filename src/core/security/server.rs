@@ -2,7 +2,6 @@
 
 use std::io;
 use std::sync::Arc;
-use std::time::Duration;
 
 use parking_lot::Mutex;
 use rustls::ServerConfig;
@@ -63,8 +62,7 @@ impl TlsServer {
             let expires_at = cert.first().and_then(validity::expires_at);
             let new_dates = dates_of(&source, &cert);
             let mut config = config.with_single_cert(cert, key).map_err(SecurityError::refused)?;
-            let since_epoch = Duration::from_secs(expires_at.map_or(0, |at| at.as_secs()));
-            CERTIFICATE_EXPIRY.gauge().set(since_epoch);
+            CERTIFICATE_EXPIRY.gauge().set(expires_at.unwrap_or_default());
             *dates_in_use.lock() = new_dates;
             config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
             Ok(config)

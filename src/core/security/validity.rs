@@ -1,13 +1,12 @@
 //! The time for which a certificate is valid.
 
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use rustls::pki_types::{CertificateDer, UnixTime};
-use webpki::{EndEntityCert, Error, KeyUsage};
-
-/// The end of the year 9999, after which no certificate is valid.
-const LAST_SECOND: Duration = Duration::from_secs(253_402_300_800);
+use x509_parser::parse_x509_certificate;
+use x509_parser::time::ASN1Time;
 
 /// The time for which a certificate in a file is valid, since 1970.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -19,36 +18,27 @@ pub(crate) struct Dates {
 
 /// `None` if the certificate cannot be read.
 pub(super) fn dates(file: &Path, certificate: &CertificateDer<'_>) -> Option<Dates> {
-    let error = check_at(certificate, UnixTime::since_unix_epoch(Duration::ZERO))?;
-    let from = if let Error::CertNotValidYet { not_before, .. } = error {
-        not_before.as_secs()
-    } else {
-        0
-    };
-    Some(Dates {
-        file: file.to_owned(),
-        not_before: Duration::from_secs(from),
-        not_after: Duration::from_secs(expires_at(certificate)?.as_secs()),
-    })
+    let (not_before, not_after) = validity(certificate)?.into_inner();
+    Some(Dates { file: file.to_owned(), not_before, not_after })
 }
 
-/// When a certificate expires. `None` if it cannot be read.
-pub(super) fn expires_at(certificate: &CertificateDer<'_>) -> Option<UnixTime> {
-    // The library has no other way to read the date.
-    let error = check_at(certificate, UnixTime::since_unix_epoch(LAST_SECOND))?;
-    if let Error::CertExpired { not_after, .. } = error { Some(not_after) } else { None }
+/// When a certificate expires, since 1970. `None` if it cannot be read.
+pub(super) fn expires_at(certificate: &CertificateDer<'_>) -> Option<Duration> {
+    validity(certificate).map(|validity| *validity.end())
 }
 
 /// Why a certificate is not valid now, if that is because of its dates.
 pub(super) fn outside_its_time(certificate: &CertificateDer<'_>) -> Option<&'static str> {
-    let error = check_at(certificate, UnixTime::now())?;
-    let has_expired = matches!(error, Error::CertExpired { .. }).then_some("has expired: renew it");
-    let is_early = matches!(error, Error::CertNotValidYet { .. });
-    has_expired.or(is_early.then_some("is not valid yet: check the clock of this machine"))
+    let validity = validity(certificate)?;
+    let now = Duration::from_secs(UnixTime::now().as_secs());
+    if now < *validity.start() {
+        return Some("is not valid yet: check the clock of this machine");
+    }
+    (now > *validity.end()).then_some("has expired: renew it")
 }
 
-/// Without a CA the check fails, but the dates are checked first.
-fn check_at(certificate: &CertificateDer<'_>, time: UnixTime) -> Option<Error> {
-    let certificate = EndEntityCert::try_from(certificate).ok()?;
-    certificate.verify_for_usage(&[], &[], &[], time, KeyUsage::server_auth(), None, None).err()
+fn validity(certificate: &CertificateDer<'_>) -> Option<RangeInclusive<Duration>> {
+    let (_, parsed) = parse_x509_certificate(certificate).ok()?;
+    let since_1970 = |time: ASN1Time| Duration::from_secs(time.timestamp().try_into().unwrap_or(0));
+    Some(since_1970(parsed.validity().not_before)..=since_1970(parsed.validity().not_after))
 }

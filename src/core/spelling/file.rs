@@ -6,10 +6,16 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
-use super::text::{decode, not_text};
+use encoding_rs_io::DecodeReaderBytesBuilder;
 
 /// The beginning of a file that shows whether it is text.
 const FIRST_BYTES: u64 = 4_096;
+
+/// The content of a file as UTF-8 without a byte order mark. A mark may announce UTF-16, as
+/// PowerShell writes it. All other bytes pass unchanged, so the caller must validate them.
+pub fn as_utf8(source: impl Read) -> impl Read {
+    DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(source)
+}
 
 /// The largest size of a kind of file. `docs/values.md` lists them.
 #[derive(Debug, Clone, Copy)]
@@ -32,19 +38,16 @@ impl FileBound {
     ///
     /// # Errors
     /// If it cannot be read or decoded, or is too large.
-    pub fn text_of(self, mut source: impl Read) -> io::Result<String> {
+    pub fn text_of(self, source: impl Read) -> io::Result<String> {
+        let not_text =
+            || io::Error::new(io::ErrorKind::InvalidData, "it is not text: save it as UTF-8");
+        let mut source = as_utf8(source);
         let mut first = Vec::new();
         source.by_ref().take(FIRST_BYTES).read_to_end(&mut first)?;
-        let is_wide = matches!(first.as_slice(), [0xff, 0xfe, ..] | [0xfe, 0xff, ..]);
-        if first.contains(&0) && !is_wide {
+        if first.contains(&0) {
             return Err(not_text());
         }
-        // Most texts need no decoding, and so no copy.
-        match String::from_utf8(self.bytes_of(first.as_slice().chain(source))?) {
-            Ok(text) if !text.starts_with('\u{feff}') => Ok(text),
-            Ok(text) => decode(text.as_bytes()),
-            Err(other) => decode(other.as_bytes()),
-        }
+        String::from_utf8(self.bytes_of(first.as_slice().chain(source))?).map_err(|_| not_text())
     }
 
     /// Reads a file in any encoding.
@@ -88,8 +91,22 @@ mod tests {
         let endless = bound.text_of(io::repeat(b'x')).unwrap_err().to_string();
         assert!(endless.contains("a list has at most 1 MiB"), "{endless}");
         assert_eq!(bound.text_of(io::repeat(0)).unwrap_err().kind(), io::ErrorKind::InvalidData);
-        for bytes in ["\u{feff}a".as_bytes(), b"\xff\xfea\0".as_slice()] {
-            assert_eq!(bound.text_of(bytes).unwrap(), "a");
+    }
+
+    #[test]
+    fn a_file_has_the_same_text_in_each_usual_encoding() {
+        let bound = FileBound { kind: "a list", mebibytes: 1 };
+        // One of the characters lies across the end of the first bytes.
+        let text = format!("a{}", "é🙂".repeat(2_000));
+        let marked = format!("\u{feff}{text}");
+        let little: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let big: Vec<u8> = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
+        for bytes in [text.as_bytes(), marked.as_bytes(), &little, &big] {
+            assert_eq!(bound.text_of(bytes).unwrap(), text);
+        }
+        for bytes in [b"\xe9=1".as_slice(), &little[2..]] {
+            let error = bound.text_of(bytes).unwrap_err();
+            assert_eq!(error.to_string(), "it is not text: save it as UTF-8");
         }
     }
 }

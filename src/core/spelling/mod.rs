@@ -13,9 +13,9 @@ mod text;
 #[cfg_attr(not(feature = "cli"), allow(unused_imports, reason = "each feature uses a part"))]
 pub use self::{
     address::{socket_address, split_scheme},
-    file::FileBound,
+    file::{FileBound, as_utf8},
     path::path,
-    text::{decode, list, part, rate, size, unquoted, variable, without_mark},
+    text::{list, part, rate, size, unquoted, variable, without_mark},
 };
 
 pub use crate::engine::base::redaction::{Redacted, printable, safe_message, without_secrets};
@@ -24,7 +24,8 @@ pub use crate::engine::model::spelling::{RESERVE_FORMS, duration, limit, limits,
 /// Runs every parser on `bytes`: see `make test-fuzz-long`.
 #[cfg(fuzzing)]
 pub fn parse_all(bytes: &[u8]) {
-    let Ok(text) = decode(bytes) else { return };
+    let bound = FileBound { kind: "an input", mebibytes: 16 };
+    let Ok(text) = bound.text_of(bytes) else { return };
     if let Ok(parsed) = duration(&text) {
         assert_eq!(duration(&format!(" {} NS ", parsed.as_nanos())), Ok(parsed));
     }

@@ -1,33 +1,10 @@
-//! The text of files and variables, and the small kinds of values.
-
-use std::io;
+//! The text of variables, and the small kinds of values.
 
 use crate::engine::model::spelling::duration;
 
-/// Removes the byte order mark of UTF-8, which editors on Windows write.
+/// Removes the byte order mark that a body of JSON may have.
 pub fn without_mark(bytes: &[u8]) -> &[u8] {
     bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes)
-}
-
-/// Decodes UTF-8, or UTF-16 with a byte order mark, as PowerShell writes it.
-///
-/// # Errors
-/// For any other encoding.
-pub fn decode(bytes: &[u8]) -> io::Result<String> {
-    let from_utf16 = |units: &[u8], unit: fn([u8; 2]) -> u16| {
-        let (pairs, []) = units.as_chunks() else { return None };
-        String::from_utf16(&pairs.iter().copied().map(unit).collect::<Vec<_>>()).ok()
-    };
-    let text = match bytes {
-        [0xff, 0xfe, units @ ..] => from_utf16(units, u16::from_le_bytes),
-        [0xfe, 0xff, units @ ..] => from_utf16(units, u16::from_be_bytes),
-        _ => String::from_utf8(without_mark(bytes).to_vec()).ok(),
-    };
-    text.ok_or_else(not_text)
-}
-
-pub(super) fn not_text() -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, "it is not text: save it as UTF-8")
 }
 
 /// Removes the spaces and quotes around a value. Files of variables keep the quotes for Docker and
@@ -98,17 +75,6 @@ pub fn part(text: &str) -> Result<f64, &'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_file_has_the_same_text_in_each_usual_encoding() {
-        let units = || "\u{feff}é=1".encode_utf16();
-        let little: Vec<u8> = units().flat_map(u16::to_le_bytes).collect();
-        let big: Vec<u8> = units().flat_map(u16::to_be_bytes).collect();
-        for bytes in ["é=1".as_bytes(), "\u{feff}é=1".as_bytes(), &little, &big] {
-            assert_eq!(decode(bytes).unwrap(), "é=1");
-        }
-        assert!(decode(b"\xe9=1").is_err() && decode(&little[..5]).is_err());
-    }
 
     #[test]
     fn small_values_are_read_in_their_usual_spellings() {

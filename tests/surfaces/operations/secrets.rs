@@ -48,7 +48,7 @@ fn no_error_has_the_content_of_a_key() {
         (key.replace('\n', " "), "its lines are joined"),
         (key.replace('\n', "\\n"), "its lines are joined"),
         (key.split("-----END").next().unwrap().to_owned(), "it is cut off"),
-        (key.replace("PRIVATE", "ENCRYPTED PRIVATE"), "has an encrypted key: decrypt it"),
+        (key.replace("PRIVATE", "ENCRYPTED PRIVATE"), "if the key is encrypted, decrypt it"),
     ] {
         fs::write(&path, saved).unwrap();
         check(&mut node_with(&[cert.clone(), path.clone()]), cause);
@@ -75,25 +75,37 @@ fn no_error_has_the_content_of_a_key() {
 }
 
 #[test]
-fn a_bundle_keeps_each_ca_however_it_was_saved() {
+fn a_bundle_keeps_each_ca_or_is_refused() {
     let home = temporary_directory();
     let [ca, other] = ["ca", "other"].map(|name| Authority::new(home.path(), name));
     let node = ServerProcess::start(&mut node_with(&ca.issue("node", &["127.0.0.1"])));
     let [own, other] = [ca, other].map(|ca| fs::read_to_string(ca.file()).unwrap());
     let address = format!("https://{}", node.address());
     let wide = |text: &str| text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>();
+    let status_with = |bundle: &[u8]| {
+        let path = home.path().join("bundle.pem");
+        fs::write(&path, bundle).unwrap();
+        turnstile(&["status", "--node", &address, "--tls-ca"]).arg(path).output().unwrap()
+    };
     for bundle in [
         format!("\u{feff}{own}{other}").into_bytes(),
-        format!("\u{feff}{other}\u{feff}{own}").into_bytes(),
-        format!("{}{own}", other.trim_end()).into_bytes(),
-        format!("{own}{other}").replace('\n', "\r\n  ").into_bytes(),
+        format!("{other}{own}").replace('\n', "\r\n").into_bytes(),
+        [b"# \xe9\n", own.as_bytes()].concat(),
         wide(&format!("\u{feff}{own}")),
     ] {
-        let path = home.path().join("bundle.pem");
-        fs::write(&path, &bundle).unwrap();
-        let output = turnstile(&["status", "--node", &address, "--tls-ca"]).arg(path).output();
-        let output = output.unwrap();
+        let output = status_with(&bundle);
         assert!(output.status.success(), "{}", printed(output));
+    }
+    // The library would skip the second certificate of each.
+    for bundle in [
+        format!("{own}\u{feff}{other}"),
+        format!("{}{other}", own.trim_end()),
+        format!("{own}  {other}"),
+    ] {
+        let output = status_with(bundle.as_bytes());
+        assert!(!output.status.success());
+        let printed = printed(output);
+        assert!(printed.contains("does not begin at the start of a line"), "{printed}");
     }
 }
 

@@ -130,8 +130,7 @@ fn without_comment(line: &str) -> &str {
         line.get(..*at).is_some_and(|before| before.is_empty() || before.ends_with([' ', '\t']))
     };
     let end = line.match_indices('#').find(begins).map_or(line.len(), |(at, _)| at);
-    // Files that were joined may each have had a byte order mark.
-    line.get(..end).unwrap_or(line).trim_start_matches('\u{feff}').trim()
+    line.get(..end).unwrap_or(line).trim()
 }
 
 /// The error does not repeat a credential: it may be a token that was not hashed.
