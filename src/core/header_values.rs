@@ -1,8 +1,9 @@
 //! Times and lists in the responses of platforms, in all the ways in which they are written.
 
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
-use chrono::{DateTime, NaiveDateTime};
+use jiff::Timestamp;
+use jiff::civil::{DateTime, datetime};
 
 use crate::spelling;
 
@@ -12,6 +13,12 @@ const FIRST_UNIX_MILLISECOND: f64 = 1e12;
 
 /// The longest text of a time that is read, in characters.
 const MAX_TEXT: usize = 64;
+
+/// The three forms of a date that a recipient must accept (RFC 9110, 5.6.7).
+const HTTP_DATES: [&str; 3] =
+    ["%a, %d %b %Y %H:%M:%S GMT", "%A, %d-%b-%y %H:%M:%S GMT", "%a %b %e %H:%M:%S %Y"];
+
+const UNIX_EPOCH: DateTime = datetime(1970, 1, 1, 0, 0, 0, 0);
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Time {
@@ -83,14 +90,36 @@ fn bare(number: f64, unit: f64) -> Option<Time> {
 }
 
 pub(crate) fn http_date(text: &str) -> Option<Duration> {
-    httpdate::parse_http_date(text).ok()?.duration_since(UNIX_EPOCH).ok()
+    let date = HTTP_DATES.iter().find_map(|form| DateTime::strptime(form, text.trim()).ok())?;
+    date.duration_since(UNIX_EPOCH).try_into().ok()
 }
 
-/// Atlassian leaves out the seconds.
+/// The seconds are optional, because Atlassian leaves them out.
 fn iso_date(text: &str) -> Option<Duration> {
-    let text = text.to_ascii_uppercase();
-    let in_minutes = || NaiveDateTime::parse_from_str(&text, "%Y-%m-%dT%H:%MZ").ok();
-    let date = DateTime::parse_from_rfc3339(&text).ok().map(|date| date.naive_utc());
-    let millis = date.or_else(in_minutes)?.and_utc().timestamp_millis();
+    let millis = text.parse::<Timestamp>().ok()?.as_millisecond();
     u64::try_from(millis).ok().map(Duration::from_millis)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_date_is_read_in_each_form_that_platforms_send() {
+        let moment = |text| parse(text, 1.0)?.after(Duration::ZERO);
+        for text in [
+            "Sun, 06 Nov 1994 08:49:00 GMT",
+            " Sunday, 06-Nov-94 08:49:00 GMT ",
+            "Sun Nov  6 08:49:00 1994",
+            "1994-11-06T08:49Z",
+            "1994-11-06t08:49:00.000z",
+            "1994-11-06T09:49:00+01:00",
+        ] {
+            assert_eq!(moment(text), Some(Duration::from_secs(784_111_740)), "{text}");
+        }
+        assert!(moment("Fri, 31 Dec 9999 23:59:59 GMT").is_some());
+        for text in ["Sun, 99 Nov 1994 08:49:00 GMT", "1994-11-06T08:49:00", "9999-99-99T00:00Z"] {
+            assert_eq!(moment(text), None, "{text}");
+        }
+    }
 }

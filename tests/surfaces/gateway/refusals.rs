@@ -122,8 +122,8 @@ async fn one_call_meets_a_block_however_the_platform_announces_it() {
     let at = unix_time_in(900);
     let reset = format!("X-RateLimit-Reset: {at}");
     let unix = format!("Retry-After: {at}");
-    let date = httpdate::fmt_http_date(UNIX_EPOCH + Duration::from_secs(at));
-    let date = format!("Retry-After: {date}");
+    let date = jiff::Timestamp::try_from(UNIX_EPOCH + Duration::from_secs(at)).unwrap();
+    let date = format!("Retry-After: {}", date.strftime("%a, %d %b %Y %H:%M:%S GMT"));
     for (status, headers, body, seconds) in [
         (FORBIDDEN, &["X-RateLimit-Remaining: 0", &reset] as &[&str], "", 900),
         (FORBIDDEN, &["Retry-After: 900"], "", 900),

@@ -39,14 +39,13 @@ impl Query {
     }
 
     fn parse(query: &str) -> Result<Self, BadField> {
+        // The library replaces invalid UTF-8, which would give different names the same text.
+        decode("query", query)?;
         let mut parameters: Vec<(String, String)> = Vec::new();
-        for pair in query.split('&').filter(|pair| !pair.is_empty()) {
-            let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-            let name = decode("query", &name.replace('+', " "))?;
+        for (name, value) in form_urlencoded::parse(query.as_bytes()).into_owned() {
             if parameters.iter().any(|(other, _)| *other == name) {
                 return Err(BadField::new(name, "is set more than once"));
             }
-            let value = decode(&name, &value.replace('+', " "))?;
             parameters.push((name, value));
         }
         Ok(Self(parameters))
@@ -192,7 +191,7 @@ mod tests {
             ("top=x", "top"),
             ("top=1&top=2", "top"),
             ("tap=1", "tap"),
-            ("top=%ff", "top"),
+            ("top=%ff", "query"),
             ("%ff=1", "query"),
         ] {
             assert_eq!(parse_top(query).unwrap_err().field, field, "{query}");

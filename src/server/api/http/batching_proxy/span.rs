@@ -2,18 +2,14 @@
 
 use std::time::Duration;
 
+use jiff::SpanRelativeTo;
 use serde::{Deserialize, Deserializer, de};
 use serde_json::Value;
 
 use crate::spelling::{Redacted, duration};
 
-const NANOS: u128 = 1_000_000_000;
-const MINUTE: u128 = 60 * NANOS;
-const HOUR: u128 = 60 * MINUTE;
-const DAY: u128 = 24 * HOUR;
-
 /// The longest duration.
-const MAX: u128 = 366 * DAY;
+const MAX: Duration = Duration::from_hours(366 * 24);
 
 /// A positive duration of at most 366 days.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,86 +37,23 @@ impl<'de> Deserialize<'de> for Span {
 }
 
 fn seconds_to_span(seconds: f64) -> Option<Span> {
-    let span = Duration::try_from_secs_f64(seconds).ok()?;
-    (!span.is_zero() && span.as_nanos() <= MAX).then_some(Span(span))
+    within_bounds(Duration::try_from_secs_f64(seconds).ok()?)
 }
 
-/// Parses a duration. Two numbers with a colon are hours and minutes.
+fn within_bounds(span: Duration) -> Option<Span> {
+    (!span.is_zero() && span <= MAX).then_some(Span(span))
+}
+
+/// Parses a duration as all other settings spell it, by ISO 8601, or as a clock shows it.
 fn parse(text: &str) -> Option<Span> {
-    let nanos = duration(text)
-        .ok()
-        .map(|span| span.as_nanos())
-        .or_else(|| clock_time(text))
-        .or_else(|| iso(text))?;
-    let seconds = u64::try_from(nanos / NANOS).ok()?;
-    let rest = u32::try_from(nanos % NANOS).ok()?;
-    (1..=MAX).contains(&nanos).then(|| Span(Duration::new(seconds, rest)))
+    within_bounds(duration(text).ok().or_else(|| iso_or_clock(text))?)
 }
 
-/// Parses a decimal number of units. Returns `None` if it is finer than a nanosecond.
-fn amount(text: &str, unit: u128) -> Option<u128> {
-    let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
-    let is_number = |digits: &str| {
-        (1..=18).contains(&digits.len()) && digits.bytes().all(|digit| digit.is_ascii_digit())
-    };
-    if !is_number(whole) || !is_number(fraction) {
-        return None;
-    }
-    let scale = 10_u128.pow(u32::try_from(fraction.len()).ok()?);
-    let parts = fraction.parse::<u128>().ok()? * unit;
-    parts.is_multiple_of(scale).then_some(whole.parse::<u128>().ok()? * unit + parts / scale)
-}
-
-/// Parses `[D day[s], ]H:MM[:SS[.f]]`.
-fn clock_time(text: &str) -> Option<u128> {
-    let (days, time) = match text.split_once(", ") {
-        Some((days, time)) => {
-            let days = days.strip_suffix(" days").or_else(|| days.strip_suffix(" day"))?;
-            (amount(days, DAY).filter(|_| !days.contains('.'))?, time)
-        }
-        None => (0, text),
-    };
-    let mut parts = time.split(':');
-    let hours = parts.next()?;
-    let minutes = parts.next()?;
-    let seconds = parts.next();
-    let is_below_60 = |text: &str| {
-        let digits = text.split('.').next().unwrap_or_default();
-        digits.len() == 2 && digits < "60"
-    };
-    if hours.contains('.') || minutes.contains('.') || !is_below_60(minutes) {
-        return None;
-    }
-    let seconds = seconds.map_or(Some(0), |text| amount(text, NANOS).filter(|_| is_below_60(text)));
-    let time = amount(hours, HOUR)? + amount(minutes, MINUTE)? + seconds?;
-    parts.next().is_none().then_some(days + time)
-}
-
-/// Parses an ISO 8601 duration of weeks, days and times, such as `P1DT2H`.
-fn iso(text: &str) -> Option<u128> {
-    let rest = text.strip_prefix('P')?;
-    let (date, time) = match rest.split_once('T') {
-        Some((date, time)) => (date, Some(time)),
-        None => (rest, None),
-    };
-    if (date.is_empty() && time.is_none()) || time == Some("") {
-        return None;
-    }
-    let date = in_order(date, &[('W', 7 * DAY), ('D', DAY)])?;
-    let time = in_order(time.unwrap_or_default(), &[('H', HOUR), ('M', MINUTE), ('S', NANOS)])?;
-    Some(date + time)
-}
-
-/// Parses amounts that are followed by their units, each at most once and in this order.
-fn in_order(mut text: &str, units: &[(char, u128)]) -> Option<u128> {
-    let mut sum = 0;
-    for (name, unit) in units {
-        if let Some((number, rest)) = text.split_once(*name) {
-            sum += amount(number, *unit)?;
-            text = rest;
-        }
-    }
-    text.is_empty().then_some(sum)
+fn iso_or_clock(text: &str) -> Option<Duration> {
+    // Two numbers with a colon are hours and minutes. The library needs the seconds, too.
+    let seconds = if text.matches(':').count() == 1 { ":00" } else { "" };
+    let span: jiff::Span = format!("{text}{seconds}").parse().ok()?;
+    span.to_duration(SpanRelativeTo::days_are_24_hours()).ok()?.try_into().ok()
 }
 
 #[cfg(test)]

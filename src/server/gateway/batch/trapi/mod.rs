@@ -52,12 +52,7 @@ impl LogEntry {
 
 /// Formats a time by RFC 3339.
 fn timestamp(time: SystemTime) -> String {
-    let date = httpdate::HttpDate::from(time).to_string();
-    // An HTTP date has fixed columns: `Sun, 06 Nov 1994 08:49:37 GMT`.
-    let column = |range| date.get(range).unwrap_or_default();
-    let months = "JanFebMarAprMayJunJulAugSepOctNovDec";
-    let month = months.find(column(8..11)).unwrap_or_default() / 3 + 1;
-    format!("{}-{month:02}-{}T{}Z", column(12..16), column(5..7), column(17..25))
+    format!("{:.0}", jiff::Timestamp::try_from(time).unwrap_or_default())
 }
 
 impl Batcher for Trapi {
