@@ -8,6 +8,7 @@ use serde_json::{Map, Value, json};
 
 use super::secrets::hide_in_json;
 use super::setting_flags::{self, SettingsArgs};
+use super::table::columns;
 use crate::api::Access;
 use crate::security::TlsServer;
 use crate::settings::{self, Loaded, Origin, ReportedSetting, SettingsProblem, Values};
@@ -117,19 +118,10 @@ fn problems_of_files(values: &Values) -> Vec<SettingsProblem> {
 }
 
 fn table(loaded: &Loaded) -> String {
-    let rows = loaded
-        .reported
-        .iter()
-        .map(|setting| [setting.source.key.name.to_owned(), value(setting), source(setting)]);
-    let rows: Vec<[String; 3]> = rows.collect();
-    let width = |cell: fn(&[String; 3]) -> &String| {
-        rows.iter().map(|row| cell(row).chars().count()).max().unwrap_or(0)
+    let cells = |setting: &ReportedSetting| {
+        vec![setting.source.key.name.to_owned(), value(setting), source(setting)]
     };
-    let keys = width(|[key, _, _]| key);
-    let values = width(|[_, value, _]| value);
-    let line =
-        |[key, value, source]: &[String; 3]| format!("{key:keys$}  {value:values$}  {source}\n");
-    rows.iter().map(line).collect()
+    columns(loaded.reported.iter().map(cells), 3)
 }
 
 fn object(loaded: &Loaded) -> String {

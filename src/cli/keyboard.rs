@@ -1,6 +1,7 @@
 //! Keys that are pressed while a page is shown.
 //!
-//! Promises: dropping the keyboard restores the terminal.
+//! Promises: dropping the keyboard restores the terminal. `console` cannot promise that, because it
+//! restores the terminal only after a key, and SIGTERM may end the process before one is pressed.
 
 use std::io::{self, Read as _};
 

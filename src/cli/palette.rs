@@ -1,5 +1,7 @@
 //! Colours on a terminal.
 
+use console::Style;
+
 /// Colours text, if colours are wanted.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Palette {
@@ -17,25 +19,29 @@ pub(crate) enum Ink {
 }
 
 impl Palette {
+    pub(crate) const PLAIN: Self = Self { colours: false };
+
     /// Colours on a terminal, unless `NO_COLOR` is set (no-color.org). `CLICOLOR_FORCE` colours
     /// everything (bixense.com/clicolors).
-    pub(crate) fn for_terminal(is_terminal: bool) -> Self {
-        let is_set = |name: &str| std::env::var_os(name).is_some_and(|value| !value.is_empty());
-        Self { colours: !is_set("NO_COLOR") && (is_terminal || is_set("CLICOLOR_FORCE")) }
+    pub(crate) fn for_stdout() -> Self {
+        Self { colours: console::colors_enabled() }
+    }
+
+    /// Like [`Self::for_stdout`], for standard error.
+    pub(crate) fn for_stderr() -> Self {
+        Self { colours: console::colors_enabled_stderr() }
     }
 
     /// The text in its colour. Pad it before: escape sequences count as characters.
     pub(crate) fn paint(self, ink: Ink, text: &str) -> String {
-        if !self.colours {
-            return text.to_owned();
-        }
-        let code = match ink {
-            Ink::Strong => "1",
-            Ink::Faint => "2",
-            Ink::Good => "32",
-            Ink::Bad => "1;31",
-            Ink::Notable => "33",
+        let style = Style::new().force_styling(self.colours);
+        let style = match ink {
+            Ink::Strong => style.bold(),
+            Ink::Faint => style.dim(),
+            Ink::Good => style.green(),
+            Ink::Bad => style.red().bold(),
+            Ink::Notable => style.yellow(),
         };
-        format!("\x1b[{code}m{text}\x1b[0m")
+        style.apply_to(text).to_string()
     }
 }

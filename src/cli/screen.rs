@@ -2,7 +2,7 @@
 //!
 //! Promises: dropping the screen restores the terminal. Write errors are ignored.
 
-use std::io::{self, Write as _};
+use console::Term;
 
 /// Switches to the alternate screen, hides the cursor, and disables line wrapping.
 const ENTER: &str = "\x1b[?1049h\x1b[?25l\x1b[?7l";
@@ -32,14 +32,12 @@ impl Drop for Screen {
 
 /// The number of lines of the terminal, or `usize::MAX` if it is unknown.
 fn height() -> usize {
-    let rows = rustix::termios::tcgetwinsize(io::stdout()).map_or(0, |size| size.ws_row);
-    if rows == 0 { usize::MAX } else { rows.into() }
+    Term::stdout().size_checked().map_or(usize::MAX, |(rows, _)| rows.into())
 }
 
 /// The number of columns of the terminal, or `usize::MAX` if standard output is none.
 pub(crate) fn width() -> usize {
-    let columns = rustix::termios::tcgetwinsize(io::stdout()).map_or(0, |size| size.ws_col);
-    if columns == 0 { usize::MAX } else { columns.into() }
+    Term::stdout().size_checked().map_or(usize::MAX, |(_, columns)| columns.into())
 }
 
 /// Places each line at its own row, so that the page neither scrolls nor flickers.
@@ -51,8 +49,7 @@ fn in_place(page: &str, height: usize) -> String {
 }
 
 fn write(text: &str) {
-    let mut stdout = io::stdout();
-    stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush()).ok();
+    Term::stdout().write_str(text).ok();
 }
 
 #[cfg(test)]

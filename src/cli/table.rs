@@ -1,5 +1,10 @@
 //! Formats text in columns.
 
+use comfy_table::{CellAlignment, Table, presets};
+
+/// The number of spaces between columns.
+const GAP: u16 = 2;
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Row<const COLUMNS: usize> {
     /// One cell for each column.
@@ -15,28 +20,38 @@ pub(crate) fn table<const COLUMNS: usize>(
     numbers: usize,
     rows: &[Row<COLUMNS>],
 ) -> String {
-    let mut widths = head.map(str::len);
-    for row in rows {
-        let cells = match row {
-            Row::Full(cells) => cells.as_slice(),
-            Row::Remark(cells, _) => cells.as_slice(),
-        };
-        for (width, cell) in widths.iter_mut().zip(cells) {
-            *width = (*width).max(cell.chars().count());
+    let cells = rows.iter().map(|row| match row {
+        Row::Full(cells) => cells.to_vec(),
+        Row::Remark(cells, _) => cells.clone(),
+    });
+    let table = layout(std::iter::once(head.map(str::to_owned).to_vec()).chain(cells), numbers);
+    let widths = table.column_max_content_widths();
+    // The library has no cells that span columns, so a remark is appended to its line.
+    let finish = |(line, row): (String, Option<&Row<COLUMNS>>)| {
+        let line = line.trim_end();
+        let Some(Row::Remark(cells, remark)) = row else { return format!("{line}\n") };
+        let before = widths.iter().take(cells.len());
+        let start = before.map(|width| usize::from(*width) + usize::from(GAP)).sum();
+        format!("{}{remark}\n", console::pad_str(line, start, console::Alignment::Left, None))
+    };
+    table.lines().zip(std::iter::once(None).chain(rows.iter().map(Some))).map(finish).collect()
+}
+
+/// Like [`table`], for lines that have no heading or a varying number of columns.
+pub(crate) fn columns(lines: impl IntoIterator<Item = Vec<String>>, numbers: usize) -> String {
+    layout(lines, numbers).trim_fmt() + "\n"
+}
+
+fn layout(lines: impl IntoIterator<Item = Vec<String>>, numbers: usize) -> Table {
+    let mut table = Table::new();
+    table.load_style(presets::NOTHING).add_rows(lines);
+    for (index, column) in table.column_iter_mut().enumerate() {
+        column.set_padding((0, GAP));
+        if index >= numbers {
+            column.set_cell_alignment(CellAlignment::Right);
         }
     }
-    let line = |cells: &[String], remark: &str| {
-        let aligned = cells.iter().zip(widths).enumerate().map(|(column, (cell, width))| {
-            if column < numbers { format!("{cell:width$}") } else { format!("{cell:>width$}") }
-        });
-        let line = aligned.chain([remark.to_owned()]).collect::<Vec<_>>().join("  ");
-        format!("{}\n", line.trim_end())
-    };
-    let body = rows.iter().map(|row| match row {
-        Row::Full(cells) => line(cells, ""),
-        Row::Remark(cells, remark) => line(cells, remark),
-    });
-    std::iter::once(line(&head.map(str::to_owned), "")).chain(body).collect()
+    table
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@
 mod input;
 mod plot;
 
-use std::io::{self, IsTerminal as _, Write as _};
+use std::io::{self, Write as _};
 use std::num::NonZeroU32;
 use std::time::Duration;
 
@@ -118,7 +118,7 @@ pub(crate) fn run(args: AlgorithmsArgs) -> Result<(), AlgorithmsError> {
     let answer = if args.json {
         json(&rows).map_err(|source| AlgorithmsError::Write { source })?
     } else {
-        let palette = Palette::for_terminal(io::stdout().is_terminal());
+        let palette = Palette::for_stdout();
         format!(
             "{limit}, {}\n\n{}\n{}",
             counted(calls.len()),

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use super::{Row, seconds};
 use crate::cli::palette::{Ink, Palette};
+use crate::cli::table::columns;
 use crate::engine::accounting::limiter::ScheduledCall;
 use crate::engine::base::time::Timestamp;
 
@@ -22,16 +23,7 @@ pub(super) fn table(calls: &[ScheduledCall], rows: &[Row]) -> String {
         });
         lines.push(cells.into_iter().chain(times).collect());
     }
-    let columns = rows.len() + 3;
-    let width = |column: usize| {
-        lines.iter().filter_map(|line| line.get(column)).map(String::len).max().unwrap_or(0)
-    };
-    let widths: Vec<usize> = (0..columns).map(width).collect();
-    let aligned = |line: &Vec<String>| {
-        let cells = line.iter().zip(&widths).map(|(cell, &width)| format!("{cell:>width$}"));
-        format!("{}\n", cells.collect::<Vec<_>>().join("  "))
-    };
-    lines.iter().map(aligned).collect()
+    columns(lines, 0)
 }
 
 /// A timeline for each algorithm. Each cell shows the units that were granted in it: a digit, `+`
@@ -92,7 +84,7 @@ mod tests {
         let calls = [call(1), call(2), call(9), call(1), call(0)];
         let times = [0, 0, 30, 30, 59].map(Timestamp::from_nanos).to_vec();
         let row = Row { algorithm: Algorithm::TokenBucket, times };
-        let timelines = timelines(Palette::for_terminal(false), &calls, &[row]);
+        let timelines = timelines(Palette::PLAIN, &calls, &[row]);
         let expected = format!("token_bucket  3{}+{}0\n", "·".repeat(29), "·".repeat(28));
         assert_eq!(timelines.lines().nth(1).map(|line| format!("{line}\n")), Some(expected));
     }

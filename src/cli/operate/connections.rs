@@ -149,7 +149,7 @@ pub(super) fn page(Busiest { connections, missing, names, .. }: &Busiest, width:
         table(HEAD_WITH_NAME, FIRST_NUMBER_COLUMN, &named),
         table(HEAD, FIRST_NUMBER_COLUMN, &rows),
     ];
-    let fits = |page: &String| page.lines().all(|line| line.chars().count() <= width);
+    let fits = |page: &String| page.lines().all(|line| console::measure_text_width(line) <= width);
     let narrow = || super::narrow::page(connections.iter().map(|(_, report)| report), width);
     let mut page = tables.into_iter().find(fits).unwrap_or_else(narrow);
     if rows.is_empty() {

@@ -1,6 +1,5 @@
 //! `turnstile doctor`: has one node check the whole fleet, and prints what it has found.
 
-use std::io::{self, IsTerminal as _};
 use std::process::ExitCode;
 
 use serde_json::{Value, json};
@@ -111,7 +110,7 @@ pub(crate) async fn run(args: DoctorArgs) -> Result<ExitCode, CommandError> {
     admin::write(&if args.json {
         admin::json_line(&to_json(&diagnosis, problems))?
     } else {
-        page(&diagnosis, Palette::for_terminal(io::stdout().is_terminal()))
+        page(&diagnosis, Palette::for_stdout())
     })?;
     Ok(if problems == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }

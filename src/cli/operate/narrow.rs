@@ -1,5 +1,7 @@
 //! The table of connections for a terminal that is too narrow for all columns.
 
+use console::{measure_text_width, truncate_str};
+
 use super::budgets::Fill;
 use crate::admin::ConnectionReport;
 use crate::cli::admin::{printable, seconds};
@@ -17,9 +19,10 @@ pub(super) fn page<'a>(
 ) -> String {
     let rows: Vec<[String; 4]> = reports.map(cells).collect();
     let room = width.saturating_sub(NUMBERS_WIDTH);
-    let longest_limit = rows.iter().map(|[_, limit, ..]| limit.chars().count()).max();
+    let longest_limit = rows.iter().map(|[_, limit, ..]| measure_text_width(limit)).max();
     let limit_width = longest_limit.unwrap_or_default().min(room / 2).max(HEAD[1].len());
     let name_width = room.saturating_sub(limit_width).max(HEAD[0].len());
+    let cut = |text: String, width| truncate_str(&text, width, "…").into_owned();
     let fit = |[name, limit, waiting, longest]: [String; 4]| {
         Row::Full([cut(name, name_width), cut(limit, limit_width), waiting, longest])
     };
@@ -34,11 +37,4 @@ fn cells(report: &ConnectionReport) -> [String; 4] {
     };
     let longest = report.longest_wait.map_or_else(|| "-".to_owned(), seconds);
     [printable(&report.key.to_string()), limit, report.waiters().to_string(), longest]
-}
-
-fn cut(text: String, width: usize) -> String {
-    if text.chars().count() <= width {
-        return text;
-    }
-    text.chars().take(width.saturating_sub(1)).chain(['…']).collect()
 }

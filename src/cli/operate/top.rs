@@ -84,8 +84,7 @@ pub(crate) async fn run(args: TopCommandArgs) -> Result<(), CommandError> {
     let is_terminal = io::stdout().is_terminal();
     if args.once || (!is_terminal && args.every.is_none()) {
         let look = sample(&nodes, args.top).await;
-        let text =
-            if args.json { look.json()? } else { look.page(Palette::for_terminal(is_terminal)) };
+        let text = if args.json { look.json()? } else { look.page(Palette::for_stdout()) };
         return look.busiest.and_then(|_| admin::write(&text));
     }
     let mut signals = Signals::listen().map_err(|source| CommandError::Signals { source })?;
@@ -95,9 +94,9 @@ pub(crate) async fn run(args: TopCommandArgs) -> Result<(), CommandError> {
         let next = async {
             let look = sample(&nodes, args.top).await;
             match &screen {
-                Some(screen) => screen.draw(&look.page(Palette::for_terminal(true))),
+                Some(screen) => screen.draw(&look.page(Palette::for_stdout())),
                 None if args.json => admin::write(&look.json()?)?,
-                None => admin::write(&look.page(Palette::for_terminal(false)))?,
+                None => admin::write(&look.page(Palette::for_stdout()))?,
             }
             time::sleep(args.every.unwrap_or(DEFAULT_INTERVAL)).await;
             Ok::<_, CommandError>(())

@@ -314,7 +314,7 @@ impl Display for Verdict {
             "{requests} requests on {connections} connections, {granted} granted, {faults} faults\n"
         )?;
         for guarantee in &self.guarantees {
-            write!(to, "{}", guarantee.page(Palette::for_terminal(false)))?;
+            write!(to, "{}", guarantee.page(Palette::PLAIN))?;
         }
         if let Some(gap) = self.longest_gap {
             let seconds = gap.length.as_secs_f64();

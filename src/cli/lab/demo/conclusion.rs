@@ -75,7 +75,7 @@ mod tests {
     fn last_line(guarantees: Vec<Guarantee>) -> String {
         let conclusion = Conclusion { guarantees, utilisation: Utilisation::too_short() };
         assert_eq!(conclusion.outcomes()["utilisation"], Outcome::Inconclusive);
-        conclusion.page(Palette::for_terminal(false)).lines().last().unwrap().to_owned()
+        conclusion.page(Palette::PLAIN).lines().last().unwrap().to_owned()
     }
 
     #[test]

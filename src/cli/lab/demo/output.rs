@@ -29,7 +29,7 @@ impl Output {
         if is_json {
             Self::LinesOnStderr
         } else if io::stdout().is_terminal() {
-            Self::Page(Palette::for_terminal(true), Screen::enter())
+            Self::Page(Palette::for_stdout(), Screen::enter())
         } else {
             Self::LinesOnStdout
         }
@@ -70,13 +70,11 @@ impl Output {
 pub(super) fn print(page: impl FnOnce(Palette) -> String, json: Option<String>) -> io::Result<()> {
     match json {
         Some(json) => {
-            let palette = Palette::for_terminal(io::stderr().is_terminal());
-            write!(io::stderr(), "\n{}", page(palette))?;
+            write!(io::stderr(), "\n{}", page(Palette::for_stderr()))?;
             writeln!(io::stdout(), "{json}")
         }
         None => {
-            let palette = Palette::for_terminal(io::stdout().is_terminal());
-            write!(io::stdout(), "\n{}", page(palette))
+            write!(io::stdout(), "\n{}", page(Palette::for_stdout()))
         }
     }
 }

@@ -83,7 +83,7 @@ mod tests {
     fn the_chart_marks_what_was_done() {
         let client = Client { rate: 28.0, history: vec![14.0, 28.0], ..Client::default() };
         let remarks = [Remark { step: 2, text: String::new() }];
-        let chart = chart(&[client], &remarks, Palette::for_terminal(false));
+        let chart = chart(&[client], &remarks, Palette::PLAIN);
         let lines: Vec<&str> = chart.lines().collect();
         assert_eq!(lines[0].find('1'), Some(12));
         assert!(lines[1].starts_with(" client-01 ▄█ ") && lines[1].ends_with(" 28.0"), "{chart}");
