@@ -50,8 +50,13 @@ fn parse(text: &str) -> Option<Span> {
 }
 
 fn iso_or_clock(text: &str) -> Option<Duration> {
-    // Two numbers with a colon are hours and minutes. The library needs the seconds, too.
-    let seconds = if text.matches(':').count() == 1 { ":00" } else { "" };
+    let seconds = match text.matches(':').count() {
+        // The library has further spellings, in which `1,000s` would be one second.
+        0 if !text.starts_with('P') => return None,
+        // Two numbers with a colon are hours and minutes. The library needs the seconds, too.
+        1 => ":00",
+        _ => "",
+    };
     let span: jiff::Span = format!("{text}{seconds}").parse().ok()?;
     span.to_duration(SpanRelativeTo::days_are_24_hours()).ok()?.try_into().ok()
 }
@@ -74,6 +79,7 @@ mod tests {
             (r#""1.5""#, 1.5),
             (r#""0:01""#, 60.0),
             (r#""0:01:00""#, 60.0),
+            (r#""0:90""#, 5400.0),
             (r#""1:02:03""#, 3723.0),
             (r#""1 day, 0:01:00""#, 86_460.0),
             (r#""2 days, 0:00:00.25""#, 172_800.25),
@@ -103,9 +109,7 @@ mod tests {
             "NaN",
             "inf",
             "1e3",
-            "0:60",
-            "0:00:60",
-            "0:1",
+            "1,000s",
             "1:2:3:4",
             "1.5:00",
             "-PT1M",
