@@ -1,8 +1,8 @@
 //! The socket at which a shared node reports its address, for programs without a home directory.
 //!
 //! A node binds it in the runtime directory of the program that started it. If that program had no
-//! home directory, the node has no record. A link in the home directory then leads to the socket, so
-//! that the user's other logins find the same node.
+//! home directory, the node has no record. A link in the home directory then leads to the socket,
+//! so that the user's other logins find the same node.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};

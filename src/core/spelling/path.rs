@@ -17,7 +17,7 @@ fn resolve(
     home: Option<&Path>,
     exists: impl Fn(&Path) -> bool,
 ) -> Result<PathBuf, &'static str> {
-    // Former releases took every path literally, and their data may be in such a place.
+    // Stored data may be in such a place, because `~` was not always expanded.
     if exists(Path::new(text)) {
         return Ok(text.into());
     }

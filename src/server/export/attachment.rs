@@ -1,8 +1,8 @@
 //! The snapshot that a checkpoint carries beside its export.
 //!
 //! The snapshot is compressed, and spread over the extra fields of empty gzip members (RFC 1952,
-//! 2.3.1.1). So `gunzip`, `turnstile import` and older releases see only the export, and a
-//! checkpoint that someone has unpacked and edited has no snapshot that contradicts the edit.
+//! 2.3.1.1). So `gunzip` and `turnstile import` see only the export, and a checkpoint that someone
+//! has unpacked and edited has no snapshot that contradicts the edit.
 
 use std::io::{self, Read as _, Write as _};
 
