@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use serde_json::{Value, json};
+use serde_json::Value;
 use turnstile_core::wire::v1;
 use turnstile_core::wire::v1::throttle_service_client::ThrottleServiceClient;
 
