@@ -5,7 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 
-temporal=(@temporalio/{activity,client,common,testing,worker,workflow})
+temporal=(@temporalio/{activity,client,common,worker,workflow})
 
 # The oldest versions are those that the clients accept. Celery 5.4 does not work with the newest
 # kombu, and Temporal has not published all of its packages as 1.12.0.
