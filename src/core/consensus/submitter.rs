@@ -64,7 +64,8 @@ impl Submitter {
 
     /// Refuses a command that a previous release in the cluster could not decode.
     fn check_level(&self, command: &Command) -> Result<(), CommitError> {
-        let level = self.level();
+        // The committer raises a lower level before the command.
+        let level = self.level().max(Level::OLDEST_SERVED);
         if level == Level::newest() {
             return Ok(());
         }
