@@ -111,7 +111,7 @@ SERVES = b"\x18\x01"
 NEWER_RELEASES = {
     "formats 100 to 101": (
         greeting(SERVES, field(1, b"31.4.0") + b"\x10\x64\x18\x65"),
-        "release 31.4.0 and speaks formats 100 to 101; this node runs {version}",
+        "release 31.4.0, which forms no cluster with {version}",
         "upgrade this node",
     ),
     "formats 8 to 101 at level 94": (
