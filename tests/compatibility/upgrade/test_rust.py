@@ -22,6 +22,9 @@ pytestmark = pytest.mark.xdist_group("rust")
 
 STRIP = "-Cstrip=debuginfo"
 
+# The only block of the pages that is a test, and so is not a part of an example.
+TEST_BLOCK = "docs/testing.md:1"
+
 
 @pytest.fixture(scope="module")
 def library() -> Library:
@@ -106,13 +109,22 @@ def test_examples_run_unchanged(library: Library, tmp_path: Path) -> None:
     program.unlink()
 
 
-def test_the_examples_contain_all_rust_code_of_the_pages() -> None:
+def test_the_test_of_the_pages_passes(library: Library, tmp_path: Path) -> None:
+    source, program = tmp_path / "guide.rs", tmp_path / "guide"
+    source.write_text(blocks("rust")[TEST_BLOCK])
+    assert_compiles(library, source, program, "--test", STRIP)
+    printed = subprocess.check_output([program], env=environment(), text=True, timeout=PATIENCE)
+    assert " 1 passed" in printed
+    program.unlink()
+
+
+def test_the_examples_contain_all_other_rust_code_of_the_pages() -> None:
     def stripped(text: str) -> str:
         return "\n".join(line.strip() for line in text.splitlines())
 
     sources = [stripped(file.read_text()) for file in examples()]
     for name, code in blocks("rust").items():
-        assert any(stripped(code) in source for source in sources), name
+        assert name == TEST_BLOCK or any(stripped(code) in source for source in sources), name
 
 
 @pytest.fixture(scope="module")
