@@ -39,15 +39,18 @@ impl Query {
     }
 
     fn parse(query: &str) -> Result<Self, BadField> {
-        // The library replaces invalid UTF-8, which would give different names the same text.
-        decode("query", query)?;
         let mut parameters: Vec<(String, String)> = Vec::new();
         for (name, value) in form_urlencoded::parse(query.as_bytes()).into_owned() {
+            // The library replaces invalid UTF-8, which would give different names the same text.
+            if value.contains(char::REPLACEMENT_CHARACTER) {
+                decode(&name, query)?;
+            }
             if parameters.iter().any(|(other, _)| *other == name) {
                 return Err(BadField::new(name, "is set more than once"));
             }
             parameters.push((name, value));
         }
+        decode("query", query)?;
         Ok(Self(parameters))
     }
 
@@ -191,7 +194,7 @@ mod tests {
             ("top=x", "top"),
             ("top=1&top=2", "top"),
             ("tap=1", "tap"),
-            ("top=%ff", "query"),
+            ("top=%ff", "top"),
             ("%ff=1", "query"),
         ] {
             assert_eq!(parse_top(query).unwrap_err().field, field, "{query}");
