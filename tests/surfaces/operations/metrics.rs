@@ -11,7 +11,8 @@ use turnstile_core::wire::v1;
 use super::cluster::Cluster;
 use super::support::{HOUR, SECOND, Scrape, client, sum};
 use crate::support::{
-    acquire, acquire_request, eventually, is_timed, soon, try_over_grpc, try_request, turnstile,
+    acquire, acquire_request, eventually, get, is_timed, soon, try_over_grpc, try_request,
+    turnstile,
 };
 
 /// The type of a metric, as that page and `/metrics` write it.
@@ -50,8 +51,8 @@ async fn the_page_for_operators_lists_exactly_the_metrics_of_a_node() {
 
     let cluster = Cluster::started(1).await;
     let scrape = Scrape::fetch(cluster.addresses[0]).await;
-    let listed = scrape.kinds.iter().map(|(name, kind)| (name.as_str(), kind.as_str()));
-    let listed: Vec<_> = listed.collect();
+    let listed: Vec<_> =
+        scrape.kinds.iter().map(|(name, kind)| (name.as_str(), kind.as_str())).collect();
     let mut expected: Vec<_> =
         METRICS.iter().map(|metric| (metric.name, kind_name(metric))).collect();
     expected.sort_unstable();
@@ -75,6 +76,7 @@ async fn the_page_for_operators_lists_exactly_the_metrics_of_a_node() {
             expected
         );
     }
+    let page = get(cluster.addresses[0], "/metrics").await.body;
     assert_eq!(page.matches("# HELP ").count(), scrape.kinds.len());
 }
 
