@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
-from harness import ROOT
+from harness import PATIENCE, ROOT, wait_until
 
 import state
 from meter import PER_MINUTE, TIGHT
@@ -106,3 +106,24 @@ def test_a_kustomization_stops_and_then_moves(workload: Workload) -> None:
     workload.kubectl("delete", "serviceaccount", "turnstile")
     check_moved(workload)
     meter.check_limits()
+
+
+def test_a_new_node_stops_a_move_without_the_first_step(workload: Workload) -> None:
+    """Kustomize cannot read what is installed, as Argo CD cannot."""
+    workload.spec["strategy"] = {"rollingUpdate": {"maxSurge": 1, "maxUnavailable": 0}}
+    install_with_dns(
+        workload,
+        "kustomize",
+        resources=["own.yaml", "ours/base"],
+        components=["ours/components/sidecar"],
+        images=[{"name": "turnstile", "newTag": "0.5.0"}],
+    )
+    old = workload.living()
+
+    workload.source = ROOT
+    workload.apply("kustomize", REPLICAS)
+    wait_until(lambda: "Moving from the previous set-up" in workload.logs(), PATIENCE, "a refusal")
+
+    assert [pod for pod in workload.living() if pod.is_ready] == old
+    assert not any(pod.is_deleted for pod in old)
+    state.check_quota(workload)

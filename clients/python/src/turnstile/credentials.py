@@ -88,7 +88,10 @@ def _loading(fields: str) -> Iterator[None]:
     try:
         yield
     except ssl.SSLError as error:
-        rule = "files must be in PEM format with their line ends, and in UTF-8, not UTF-16"
+        rule = (
+            "files must be in PEM format with their line ends and without indentation, and in "
+            "UTF-8, not UTF-16"
+        )
         # The type stays, because it makes the failure a fault instead of an outage.
         raise ssl.SSLError(error.errno, f"{fields}: {error}; {rule}") from error
     except OSError as error:
