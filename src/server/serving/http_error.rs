@@ -13,6 +13,7 @@ use super::problem::{AcquireField, Problem, ProblemKind};
 use crate::client::AcquireError;
 use crate::engine::model::cost::Dimension;
 use crate::engine::model::rate::{Limits, RateLimit};
+use crate::engine::model::scope::ScopeName;
 use crate::engine::model::ticket::Ticket;
 use crate::engine::scheduling::throttle::Blocker;
 use crate::wire::fields::BadField;
@@ -198,7 +199,7 @@ impl HttpError {
             granted: (*kind == ProblemKind::NotNow).then_some(false),
             field: field.as_ref().map(|bad| bad.field.as_str()),
             rule: field.as_ref().map(|bad| bad.rule.as_str()),
-            scope: scope.as_deref(),
+            scope: scope.as_ref().map(ScopeName::as_str),
             bound: bound.map(|bound| bound.name),
             max: bound.map(|bound| bound.max),
             retry_after_seconds: retry_after.map(|span| span.as_secs_f64()),

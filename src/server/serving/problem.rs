@@ -12,6 +12,7 @@ use crate::engine::accounting::ledger::UpstreamName;
 use crate::engine::model::cost::Dimension;
 use crate::engine::model::invalid::InvalidInput;
 use crate::engine::model::rate::RateLimit;
+use crate::engine::model::scope::ScopeName;
 use crate::stop_reason::StopReason;
 use crate::wire::fields::BadField;
 
@@ -72,7 +73,7 @@ pub struct Problem {
     /// The limits that refuse the request, if it can never be granted.
     pub limits: Box<[RateLimit]>,
     /// The scope that has caused the problem.
-    pub scope: Option<Box<str>>,
+    pub scope: Option<ScopeName>,
 }
 
 /// A field of an acquire, or of another call about a connection. Each protocol has its own names
@@ -123,7 +124,7 @@ impl Problem {
             let is_of_scope = matches!(field, AcquireField::Cost | AcquireField::Limits);
             name(if is_of_scope && error.scope().is_some() { AcquireField::Scopes } else { field })
         };
-        let scope = error.scope().map(Box::from);
+        let scope = error.scope().and_then(|name| ScopeName::new(name).ok());
         Self { scope, ..Self::classify(error, error.to_string(), &name) }
     }
 
