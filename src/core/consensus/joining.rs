@@ -26,16 +26,19 @@ pub(crate) async fn until_level_is_served(
     submitter: &Submitter,
 ) -> Result<(), StopReason> {
     let mut levels = consensus.ledger().levels();
-    let waiting = Stopwatch::start();
+    let mut stuck_for = Stopwatch::start();
     let mut has_warned = false;
     while let Err(error) = submitter.level().require(Level::OLDEST_SERVED) {
-        let raft = consensus.raft_status();
         // The committer raises the level in the first entry that it writes.
-        if raft.is_leader && submitter.submit_as_leader(Command::Tick).await.is_ok() {
+        let leads = consensus.raft_status().is_leader;
+        if leads && submitter.submit_as_leader(Command::Tick).await.is_ok() {
             break;
         }
-        let is_stuck = !consensus.ledger().is_empty() && raft.leader.is_some() && !raft.is_leader;
-        if is_stuck && !has_warned && waiting.elapsed() >= LEVEL_WARNING_AFTER {
+        // Without a leader that serves, the level is not the cause of the wait.
+        if consensus.transport.serving_leader().is_none() {
+            stuck_for = Stopwatch::start();
+        }
+        if !has_warned && stuck_for.elapsed() >= LEVEL_WARNING_AFTER {
             events::warn!(%error, "this node serves nothing until the leader raises the level");
             has_warned = true;
         }

@@ -81,7 +81,8 @@ impl Reader {
             (_, Some("")) if !is_list => {}
             // To ignore the variable of a former key would lose the bound that it sets.
             (Some((former, key)), _) if former != key.name => {
-                let (name, suggestion) = (Redacted::new(name), variable(key.name));
+                let name = Redacted::new(name);
+                let suggestion = variable(key.name);
                 self.problems.push(SettingsProblem::UnknownVariable { name, suggestion });
             }
             (Some((name, key)), Some(text)) => {

@@ -124,7 +124,8 @@ fn verdicts_at(release: &str, own: Level, other: Level) -> impl Iterator<Item = 
 fn a_log_gets_other_verdicts_under_the_rules_of_another_level() {
     for (own, other) in [(6, 7), (10, 6), (10, 11), (11, 10), (11, 12), (12, 11)] {
         let (release, _) = RECORDED.into_iter().find(|(_, level)| *level == own).unwrap();
-        let (own, other) = (Level::new(own), Level::new(other));
+        let own = Level::new(own);
+        let other = Level::new(other);
         assert!(
             verdicts_at(release, own, own).ne(verdicts_at(release, own, other)),
             "the log of {release} cannot distinguish the rules of the levels {own} and {other}"

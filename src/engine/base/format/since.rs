@@ -14,7 +14,8 @@ const NONE_APPLIED: Format = Format(u8::MAX);
 
 thread_local! {
     /// The format in use, and the oldest one that can hold what was serialized so far.
-    static FORMATS: Cell<(Format, Format)> = const { Cell::new((NONE_APPLIED, Format::OLDEST_READ)) };
+    static FORMATS: Cell<(Format, Format)> =
+        const { Cell::new((NONE_APPLIED, Format::OLDEST_READ)) };
 }
 
 /// Marks a field or a variant that exists from the format `FORMAT` on.
