@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::Consensus;
 use super::committer::CommitError;
 use super::submitter::Submitter;
-use crate::clock::{self, Stopwatch};
+use crate::clock;
 use crate::engine::accounting::ledger::{Command, Level};
 use crate::events;
 use crate::stop_reason::StopReason;
@@ -26,7 +26,7 @@ pub(crate) async fn until_level_is_served(
     submitter: &Submitter,
 ) -> Result<(), StopReason> {
     let mut levels = consensus.ledger().levels();
-    let mut stuck_for = Stopwatch::start();
+    let mut warn_at = consensus.clock.now() + LEVEL_WARNING_AFTER;
     let mut has_warned = false;
     while let Err(error) = submitter.level().require(Level::OLDEST_SERVED) {
         // The committer raises the level in the first entry that it writes.
@@ -34,11 +34,12 @@ pub(crate) async fn until_level_is_served(
         if leads && submitter.submit_as_leader(Command::Tick).await.is_ok() {
             break;
         }
+        let now = consensus.clock.now();
         // Without a leader that serves, the level is not the cause of the wait.
         if consensus.transport.serving_leader().is_none() {
-            stuck_for = Stopwatch::start();
+            warn_at = now + LEVEL_WARNING_AFTER;
         }
-        if !has_warned && stuck_for.elapsed() >= LEVEL_WARNING_AFTER {
+        if !has_warned && now >= warn_at {
             events::warn!(%error, "this node serves nothing until the leader raises the level");
             has_warned = true;
         }
