@@ -22,7 +22,7 @@ NO_GRANTS = "requests get no slots, because the cluster can't grant: "
 
 @pytest.fixture(autouse=True)
 def check_often(monkeypatch: pytest.MonkeyPatch) -> None:
-    for module in ("_readiness", "_embedded_node"):
+    for module in ("_sessions.readiness", "_embedded_node"):
         monkeypatch.setattr(f"turnstile.{module}.CHECK_SECONDS", 0.1)
 
 
