@@ -99,7 +99,7 @@ function addFile(options: SecureContextOptions, option: keyof typeof FILES, path
     const content = option === "key" ? "the unencrypted key of tlsCert" : "certificates";
     throw new RangeError(
       `${field} is ${JSON.stringify(path)}, which cannot be used (${(cause as Error).message}): ` +
-        `the file must have ${content} in PEM format, saved as UTF-8 without indentation`,
+        `the file must have ${content} in PEM format without indentation, saved as UTF-8`,
       { cause },
     );
   }

@@ -146,7 +146,7 @@ fn read_pem(path: &Path) -> Result<Vec<u8>, SecurityError> {
 /// The cause of an error of the library, whose own message quotes the file. That may be a key.
 const fn cause_of(error: &pem::Error) -> &'static str {
     if matches!(error, pem::Error::NoItemsFound) {
-        "no line begins with its `-----BEGIN`, before which there must be no space or other text"
+        "no line begins such a block, as when it is indented or follows a byte order mark"
     } else if matches!(error, pem::Error::MissingSectionEnd { .. }) {
         "no line ends its block, so it is cut off, or its lines are joined"
     } else if matches!(error, pem::Error::IllegalSectionStart { .. }) {
