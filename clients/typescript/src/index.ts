@@ -60,7 +60,6 @@ export {
   type ThrottleErrorDetails,
 } from "./errors.js";
 export type { Hold } from "./hold.js";
-export { dismissDeferral } from "./jobs/job.js";
 export type { Logger } from "./base/log.js";
 export type { Observation, ObserveOptions, Reading } from "./observation.js";
 export type { Permit, PermitOrder, Reconciled, ReconcileOptions, TokenCount } from "./permit.js";

@@ -10,7 +10,7 @@ import { bindToCaller, detached } from "./base/context.js";
 import { holdForCaller, permitForCaller } from "./calls/dropped.js";
 import { parsePermitText, type Hold } from "./hold.js";
 import { currentJob } from "./jobs/job.js";
-import type { Sender } from "./jobs/worker_lanes.js";
+import type { Look } from "./jobs/turn.js";
 import { outerCalls } from "./nesting/outer_call.js";
 import type { Permit } from "./permit.js";
 import {
@@ -46,6 +46,14 @@ export type NoSlot = "not-now" | "unreachable";
 
 /** The methods of a client. `Turnstile` uses a cluster, `FakeTurnstile` simulates one for tests. */
 export abstract class Throttler implements AsyncDisposable {
+  /** A worker keeps this function, so it refers to nothing of a call. */
+  readonly #look: Look = (request) => this.look(request);
+
+  /** Asks for the turn of a job. Without a cluster, each job's turn is now. */
+  protected look(_request: ParsedRequest): Promise<unknown> {
+    return Promise.resolve();
+  }
+
   /**
    * Waits for a slot, then calls `start` with its permit. Nothing runs between the check of the
    * grant's age and `start`. `start` restores the async context of its caller.
@@ -84,10 +92,7 @@ export abstract class Throttler implements AsyncDisposable {
    */
   async takeOver(permit: string): Promise<Hold> {
     const token = parsePermitText(permit);
-    const job = currentJob();
-    const hold = await detached(() => this.adoptHold(token));
-    job?.own(hold);
-    return holdForCaller(hold);
+    return holdForCaller(await detached(() => this.adoptHold(token)));
   }
 
   /**
@@ -192,7 +197,7 @@ export abstract class Throttler implements AsyncDisposable {
    * @throws TypeError, RangeError or ThrottleError as `throttle` does.
    */
   async acquire(connection: AnyConnection, options: AcquireOptions = {}): Promise<Permit> {
-    return await this.enterInJob(connection, options, ownedByJob);
+    return await this.enterInJob(connection, options, permitForCaller);
   }
 
   /**
@@ -203,7 +208,7 @@ export abstract class Throttler implements AsyncDisposable {
    */
   async tryAcquire(connection: AnyConnection, options: TryOptions = {}): Promise<Permit | null> {
     const request = parseTry(connection, options, currentJob()?.scoping);
-    const tried = await this.tryEnterInJob(request, connection, options, ownedByJob);
+    const tried = await this.tryEnterInJob(request, connection, options, permitForCaller);
     return "noSlot" in tried ? null : tried.started;
   }
 
@@ -222,16 +227,9 @@ export abstract class Throttler implements AsyncDisposable {
       const request = parseRequest(connection, options);
       return this.enter(withOuterCalls(request, isBounded(options)), bindToCaller(start));
     }
-    return job.wait(connection, options, start, this.senderOf(isBounded(options)));
-  }
-
-  /** A worker keeps the result for its deferred jobs, so it must refer to nothing of the call. */
-  private senderOf(hasOwnBound: boolean): Sender {
-    return {
-      client: this,
-      send: (request, begin) =>
-        this.enter(withOuterCalls(request, hasOwnBound), bindToCaller(begin)),
-    };
+    return job.wait(connection, options, this.#look, (request, onGrant) =>
+      this.enter(withOuterCalls(request, isBounded(options)), afterGrant(onGrant, start)),
+    );
   }
 
   private tryEnterInJob<T>(
@@ -242,8 +240,8 @@ export abstract class Throttler implements AsyncDisposable {
   ): Promise<{ started: Awaited<T> } | { noSlot: NoSlot }> {
     const job = currentJob();
     if (job === undefined) return this.tryEnter(request, bindToCaller(start));
-    return job.try(request, connection, options, start, (filled, counted) =>
-      this.tryEnter(filled, bindToCaller(counted)),
+    return job.try(request, connection, options, (filled, onGrant) =>
+      this.tryEnter(filled, afterGrant(onGrant, start)),
     );
   }
 }
@@ -258,8 +256,9 @@ function isBounded(options: AcquireOptions | null): boolean {
   return (options?.maxWaitSeconds ?? options?.deferAfterSeconds) !== undefined;
 }
 
-/** The caller ends this permit itself. If it is a job, the job must not leave a hold behind. */
-function ownedByJob(permit: Permit): Permit {
-  if (permit.hold !== undefined) currentJob()?.own(permit.hold);
-  return permitForCaller(permit);
+function afterGrant<T>(onGrant: () => void, start: (permit: Permit) => T): (permit: Permit) => T {
+  return bindToCaller((permit: Permit) => {
+    onGrant();
+    return start(permit);
+  });
 }

@@ -6,7 +6,6 @@ import { Identity, type Credentials } from "./credentials.js";
 import { secondsOf } from "./base/duration.js";
 import { DeferredError, throttleError, UnavailableError, type ThrottleError } from "./errors.js";
 import type { Hold } from "./hold.js";
-import { blockingLimits } from "./jobs/blocker.js";
 import { ClientLog, type Logger } from "./base/log.js";
 import { fullLimitOf, nestedWaitsAt } from "./nesting/clusters.js";
 import type { NestedWait } from "./nesting/nested_wait.js";
@@ -233,6 +232,10 @@ export class Turnstile extends Throttler {
     return await result.started;
   }
 
+  protected override async look(request: ParsedRequest): Promise<void> {
+    await this.enter(request, () => undefined);
+  }
+
   protected override async tryEnter<T>(
     request: ParsedRequest,
     start: (permit: Permit) => T,
@@ -252,7 +255,7 @@ export class Turnstile extends Throttler {
     start: (permit: Permit) => T,
   ): Promise<WaitResult<T>> {
     request.signal?.throwIfAborted();
-    const span = request.jobCall === "look" ? undefined : WaitSpan.begin(request);
+    const span = request.isLook === true ? undefined : WaitSpan.begin(request);
     const begin = (permit: SessionPermit) => {
       const { lease } = permit.grant;
       permit.places = lease && this.#nestedWaits.placesOf(request, lease.lengthMs);
@@ -440,16 +443,8 @@ function notNow(request: ParsedRequest, refusal: Refusal): ThrottleError {
     `no slot within ${patienceOption(request)}: ${retry} after ${retryAfterSeconds} s` +
     (blockedBy === "" ? "" : ` (${blockedBy})`);
   const lookAfterSeconds = lookAfterNanos === undefined ? undefined : secondsOf(lookAfterNanos);
-  if (ticket !== "") {
-    const error = new DeferredError(message, {
-      ticket,
-      retryAfterSeconds,
-      lookAfterSeconds,
-      scope,
-    });
-    if (refusal.limit !== undefined) blockingLimits.set(error, refusal.limit);
-    return error;
-  }
+  if (ticket !== "")
+    return new DeferredError(message, { ticket, retryAfterSeconds, lookAfterSeconds, scope });
   const details = {
     code: "RESOURCE_EXHAUSTED",
     reason: "NOT_NOW",

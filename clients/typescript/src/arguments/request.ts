@@ -13,7 +13,7 @@ import type {
 } from "../connection.js";
 import { InvalidRequestError } from "../errors.js";
 import { warnOfNearMisses } from "./near_misses.js";
-import type { CauseWatcher } from "../jobs/blocker.js";
+import type { CauseWatcher } from "../tracing/causes.js";
 import type { OuterCall } from "../nesting/outer_call.js";
 import { parseLimits, type ParsedLimit } from "./rate_limits.js";
 import { parseScoping, type ParsedJobScoping, type ParsedScoping } from "./scoping.js";
@@ -78,8 +78,8 @@ export interface ParsedRequest {
   readonly maxWaitNanos: bigint | undefined;
   readonly deferAfterNanos: bigint | undefined;
   readonly ticket: string | undefined;
-  /** What it is to its job, if it has one. A request that looks is never granted. */
-  readonly jobCall?: "first" | "later" | "look";
+  /** Whether it only asks for the turn of a job, and is never granted. */
+  readonly isLook?: boolean;
   readonly causeWatcher?: CauseWatcher | undefined;
   readonly requestId: string;
   /** The id that the caller has chosen, if a job sends the request under another one. */

@@ -1,21 +1,34 @@
 /**
- * The integration with BullMQ: a job that faces a long wait frees the worker slot, and keeps its
- * queue position at the node. `jobs/job.ts` has the overview and the terms.
+ * The integration with BullMQ. A job makes way by moving to the delayed jobs. `jobs/door.ts` has
+ * the rule.
  */
-import type { Job as BullJob } from "bullmq";
+import { DelayedError, type Job as BullJob } from "bullmq";
 
-import { requireOfBundle } from "../base/bundled.js";
-import type { JobScoping } from "../connection.js";
-import { parseStrictOrder } from "../jobs/strict_order.js";
+import { parseLimits } from "../arguments/rate_limits.js";
 import { parseDeferAfter, parseOptions } from "../arguments/request.js";
 import { parseJobScoping } from "../arguments/scoping.js";
-import { boolean } from "../arguments/values.js";
+import { boolean, integer, optional } from "../arguments/values.js";
+import { requireOfBundle } from "../base/bundled.js";
+import { clock } from "../base/clock.js";
+import type { AnyConnection, JobScoping } from "../connection.js";
+import { DEFAULT_PATIENCE_SECONDS, Door, type NoWay, type Way } from "../jobs/door.js";
+import { Job } from "../jobs/job.js";
+import { checkFunction, namedConnection } from "../jobs/options.js";
 import { JobData, type QueueJob } from "./job_data.js";
-import { Run, type ProcessorState } from "./run.js";
 import bullmq from "./version.cjs";
 
 /** Before this version, a job that moves itself to the delayed jobs uses an attempt. */
 const MIN_MAJOR_VERSION = 5;
+
+/** The parts of BullMQ's worker that are needed. */
+interface QueueWorker {
+  readonly concurrency?: number;
+  readonly opts?: { readonly concurrency?: number };
+}
+
+/** Stands for the worker of a sandboxed processor, whose jobs do not know it. */
+const SANDBOX: QueueWorker = {};
+const doors = new WeakMap<QueueWorker, Door>();
 
 /** A processor of BullMQ. */
 export type Processor<J, R> = (job: J, token?: string, signal?: AbortSignal) => Promise<R>;
@@ -23,24 +36,20 @@ export type Processor<J, R> = (job: J, token?: string, signal?: AbortSignal) => 
 /** The options of `withTurnstile`. */
 export interface ProcessorOptions<J = BullJob> {
   /**
-   * Longest time for which a call waits in its worker, in seconds, 0 to 2,592,000 (30 days). If the
-   * wait is longer, the job is delayed until its turn, unless it has made a call. Default: 2, but
-   * no bound if the worker or the limit has a concurrency of 1, so that jobs keep their order.
+   * Returns the connection of a job, which lets the job make way before its code begins. Default:
+   * the job's data, or a field of it, if that is a connection.
+   */
+  connectionOf?: ((job: J) => AnyConnection | null | undefined) | undefined;
+  /**
+   * A job whose turn is further away makes way, in seconds, 0 to 2,592,000 (30 days). Default: 2,
+   * but no bound if the worker or the limit has a concurrency of 1, so that jobs keep their order.
    */
   deferAfterSeconds?: number | undefined;
-  /**
-   * Whether a job also gives up the worker slot where a deferral repeats calls, or changes the
-   * order of jobs with a concurrency of 1. Default: false.
-   */
-  deferEagerly?: boolean | undefined;
-  /**
-   * Whether all calls of one niceness start in the order in which they were made. Every job then
-   * waits in its worker, and none goes first, so a backlog can fill the worker. Default: false.
-   */
+  /** Whether no job makes way, so that a backlog can fill the worker. Default: false. */
   strictOrder?: boolean | undefined;
   /**
    * Returns the niceness of a job's calls, unless a call or its connection has one. Default, also
-   * for `undefined`: the job's `priority`, or 0 if it has none.
+   * for `undefined`: the job's `priority`, or else the niceness of the job's connection, or 0.
    */
   niceness?: ((job: J) => number | undefined) | undefined;
   /** Returns the tenant and the scopes of a job's calls, such as `{ fairnessKey: job.name }`. */
@@ -49,8 +58,8 @@ export interface ProcessorOptions<J = BullJob> {
 
 /**
  * Wraps a processor whose jobs call `throttle`: `new Worker(name, withTurnstile(processor))`. A
- * deferred job runs again from its beginning, even if its code has caught the deferral. It has used
- * no attempt.
+ * job that names its connection is delayed until its turn, before its code begins. That uses no
+ * attempt.
  *
  * @throws TypeError or RangeError if an argument is wrong.
  * @throws Error if the installed BullMQ is older than version 5.
@@ -61,35 +70,77 @@ export function withTurnstile<J extends QueueJob = BullJob, R = unknown>(
 ): Processor<J, R> {
   checkArguments(processor, options);
   checkVersion(bullmq.installedVersion(requireOfBundle()));
-  const {
-    deferAfterSeconds,
-    deferEagerly = false,
-    strictOrder = false,
-    niceness,
-    scoping,
-  } = options;
-  const shared: ProcessorState = {};
+  const { connectionOf, niceness, scoping } = options;
   // BullMQ creates a signal only for a processor with three parameters.
-  return async function (this: unknown, job, token, signal) {
+  return async function (this: unknown, queued, token, signal) {
     // Remove the handover from the job's data before the callbacks in the options see the job.
-    const data = new JobData(job);
-    const run = new Run(job, data, {
-      niceness: niceness?.(job) ?? priorityOf(job),
-      scoping: parseJobScoping("scoping", scoping?.(job)),
+    const data = new JobData(queued);
+    const connection = namedConnection(connectionOf?.bind(undefined, queued), queued.data);
+    const stated = optional(niceness?.(queued), (it) => integer("niceness", it, 0));
+    const job = new Job({
+      niceness: stated ?? priorityOf(queued) ?? connection?.niceness,
+      scoping: parseJobScoping("scoping", scoping?.(queued)),
+      label: labelOf(queued),
       cancellation: signal,
-      deferAfterSeconds,
-      deferEagerly,
-      strictOrder,
-      shared,
-      token,
+      handover: data.previous,
     });
-    return await run.process(() => processor.call(this, job, token, signal));
+    const way = wayOf(queued, connection, options);
+    const outcome = await doorOf(workerOf(queued)).run(job, way, async () => {
+      await data.begin();
+      return await processor.call(this, queued, token, signal);
+    });
+    if ("value" in outcome) return outcome.value;
+    const dueAt = clock.date() + Math.ceil(outcome.absence.seconds * 1000);
+    await data.handOver(outcome.absence.handover);
+    await queued.moveToDelayed(dueAt, token);
+    throw new DelayedError();
   };
+}
+
+function wayOf(
+  job: QueueJob,
+  connection: AnyConnection | undefined,
+  { deferAfterSeconds, strictOrder }: Pick<ProcessorOptions, "deferAfterSeconds" | "strictOrder">,
+): Way | NoWay {
+  // A scheduler adds its next job whenever one is delivered, so delayed ones would pile up.
+  if (strictOrder === true || job.repeatJobKey !== undefined) return {};
+  const keepsOrder = deferAfterSeconds === undefined;
+  if (keepsOrder && concurrencyOf(workerOf(job)) === 1) return {};
+  if (connection === undefined)
+    return { remedy: "put its connection into the job's data, or set connectionOf" };
+  if (keepsOrder && isSerial(connection))
+    return { remedy: "set deferAfterSeconds, unless the jobs must keep their order" };
+  return { connection, patienceSeconds: deferAfterSeconds ?? DEFAULT_PATIENCE_SECONDS };
+}
+
+function isSerial(connection: AnyConnection): boolean {
+  const limits = parseLimits(connection as unknown as Record<string, unknown>);
+  return limits.some(({ concurrency, count }) => concurrency !== undefined && count === 1);
+}
+
+function workerOf(job: QueueJob): QueueWorker {
+  return (Reflect.get(job, "queue") as QueueWorker | undefined) ?? SANDBOX;
+}
+
+function concurrencyOf(worker: QueueWorker): number {
+  return worker.concurrency ?? worker.opts?.concurrency ?? 1;
+}
+
+function doorOf(worker: QueueWorker): Door {
+  const door = doors.get(worker) ?? new Door({ slots: () => concurrencyOf(worker) });
+  doors.set(worker, door);
+  return door;
 }
 
 /** `job.priority` reflects `changePriority`, but may be missing in a sandboxed processor. */
 function priorityOf(job: QueueJob): number | undefined {
-  return job.priority ?? job.opts.priority;
+  const priority = job.priority ?? job.opts.priority;
+  return priority === 0 ? undefined : priority;
+}
+
+/** Returns the job's label. The id comes last, because a long label is truncated. */
+function labelOf({ name = "job", queueName = "", id = "" }: QueueJob): string {
+  return `${name} in ${queueName}/${id}`;
 }
 
 function checkArguments(processor: unknown, options: unknown): void {
@@ -98,19 +149,17 @@ function checkArguments(processor: unknown, options: unknown): void {
       "processor must be a function: for a sandboxed processor, call withTurnstile in its file",
     );
   }
-  const { deferAfterSeconds, deferEagerly, strictOrder, niceness, scoping } = parseOptions(
+  const { connectionOf, deferAfterSeconds, strictOrder, niceness, scoping } = parseOptions(
     options,
-    ["deferAfterSeconds", "niceness", "scoping", "deferEagerly", "strictOrder"],
+    ["connectionOf", "deferAfterSeconds", "niceness", "scoping", "strictOrder"],
   );
-  if (deferEagerly !== undefined) boolean("deferEagerly", deferEagerly);
-  if (strictOrder !== undefined) parseStrictOrder(strictOrder, { deferEagerly, deferAfterSeconds });
+  checkFunction("connectionOf", connectionOf, "(job) => connections[job.data.customer]");
+  checkFunction("niceness", niceness, "(job) => 10");
+  checkFunction("scoping", scoping, "(job) => ({ fairnessKey })");
   if (deferAfterSeconds !== undefined) parseDeferAfter(deferAfterSeconds);
-  if (niceness !== undefined && typeof niceness !== "function") {
-    throw new TypeError("niceness must be a function of the job, such as (job) => 10");
-  }
-  if (scoping !== undefined && typeof scoping !== "function") {
+  if (boolean("strictOrder", strictOrder ?? false) && deferAfterSeconds !== undefined) {
     throw new TypeError(
-      "scoping must be a function of the job, such as (job) => ({ fairnessKey })",
+      "strictOrder is set together with deferAfterSeconds, which lets jobs make way: set one of them",
     );
   }
 }

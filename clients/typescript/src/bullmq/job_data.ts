@@ -2,7 +2,7 @@
  * Stores the handover of a deferred job in `job.data`, the only part of a job that BullMQ lets a
  * worker change without an event. The processor sees the data without the handover.
  */
-import { parseHandover, type Handover } from "../jobs/handover.js";
+import type { Handover } from "../jobs/handover.js";
 
 const KEY = "__turnstile";
 
@@ -12,7 +12,7 @@ export interface QueueJob {
   readonly id?: string | undefined;
   readonly name?: string | undefined;
   readonly queueName?: string | undefined;
-  readonly timestamp?: number | undefined;
+  readonly repeatJobKey?: string | undefined;
   readonly priority?: number | undefined;
   readonly opts: { readonly priority?: number | undefined };
   updateData(data: unknown): Promise<void>;
@@ -27,12 +27,11 @@ export class JobData {
    * The handover of the previous run. Any producer can write job data, so the shape is unchecked.
    */
   readonly previous: Fields | undefined;
-  /** The data at the beginning of the run. */
-  readonly firstJson: string;
   readonly #job: QueueJob;
   readonly #update: (data: unknown) => Promise<void>;
-  /** The stored JSON, or `undefined` if the stored data includes a handover. */
-  #stored: string | undefined;
+  /** The processor's stored data. `job.data` may also have changes that it has not stored. */
+  #json: string;
+  readonly #hasHandover: boolean = false;
 
   /** Takes the handover out of `job.data`. */
   constructor(job: QueueJob) {
@@ -44,38 +43,39 @@ export class JobData {
       // A repeatable job, or a dashboard, copies the data into a new job.
       if ((handover["jobId"] ?? job.id) === job.id) this.previous = handover;
       job.data = "data" in handover ? handover["data"] : rest;
+      this.#hasHandover = true;
     }
-    this.firstJson = toJson(job.data);
-    if (job.data === stored) this.#stored = this.firstJson;
+    this.#json = toJson(job.data);
   }
 
-  /** Stores data for the processor, as `job.updateData` does. */
-  async update(data: unknown): Promise<void> {
-    const json = toJson(data);
-    await this.#update(data);
-    this.#stored = json;
+  /** Removes the stored handover, and follows the processor's own updates from now on. */
+  async begin(): Promise<void> {
+    if (this.#hasHandover) await this.#update(this.#job.data);
+    const updateData = async (data: unknown) => {
+      const json = toJson(data);
+      await this.#update(data);
+      this.#json = json;
+    };
+    // An enumerable function would end up in the job's JSON, and in copies of the job.
+    Object.defineProperty(this.#job, "updateData", {
+      value: updateData,
+      configurable: true,
+      writable: true,
+    });
   }
 
-  /** Makes `json` the stored data, with or without a handover. `job.data` does not change. */
-  async store(json: string, handover?: Handover): Promise<void> {
-    if (handover === undefined && json === this.#stored) return;
-    const own: unknown = JSON.parse(json);
+  /** Stores a handover beside the processor's stored data. `job.data` does not change. */
+  async handOver(handover: Handover): Promise<void> {
     const { data, id } = this.#job;
     try {
-      await this.#update(handover === undefined ? own : wrap(own, { ...handover, jobId: id }));
-      this.#stored = handover === undefined ? json : undefined;
+      await this.#update(wrap(JSON.parse(this.#json), { ...handover, jobId: id }));
     } finally {
       this.#job.data = data;
     }
   }
 }
 
-/** Returns the id of the lane in which the job with this stored data is deferred. */
-export function laneOf(data: unknown): string | undefined {
-  return isFields(data) ? parseHandover(data[KEY]).pollTarget?.lane : undefined;
-}
-
-export function toJson(data: unknown): string {
+function toJson(data: unknown): string {
   return JSON.stringify(data === undefined ? {} : data);
 }
 

@@ -76,6 +76,10 @@ export class SharedTurnstile extends Turnstile {
     });
   }
 
+  protected override async look(request: ParsedRequest): Promise<void> {
+    await this.#target()["look"](request);
+  }
+
   protected override async tryEnter<T>(
     request: ParsedRequest,
     start: (permit: Permit) => T,

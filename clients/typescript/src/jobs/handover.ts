@@ -1,12 +1,12 @@
 /**
  * The state that one run of a job passes to the next run. Integrations store the state as JSON, so
- * the field names of `Handover` and `PollTarget` must not change.
+ * the field names of `Handover` must not change.
  *
  * Promises: parsing never throws, because a producer or another release may have stored any value.
  */
 import { createHash, randomUUID } from "node:crypto";
 
-import type { ConnectionKey, ParsedCost, ParsedRequest } from "../arguments/request.js";
+import type { ConnectionKey, ParsedRequest } from "../arguments/request.js";
 
 const MAX_TICKET_BYTES = 128;
 const HASH_LENGTH = 8;
@@ -14,33 +14,20 @@ const MAX_HASHES = 1000;
 /** Stands for more ids than a handover holds. Every chosen id then counts as used. */
 const ALL_IDS = "*";
 
-/** One ticket for each connection. */
-export type Tickets = Readonly<Record<string, string>>;
-
-/** The call at which a job was deferred. The next run polls for the call before user code runs. */
-export interface PollTarget {
-  /** The id of the call's lane. */
-  readonly lane: string;
-  readonly cost: ParsedCost;
-  /** Set if the call has its own `deferAfterSeconds`. */
-  readonly patience?: number | undefined;
-  /** The lane id of the job's first call, if different from `lane`. */
-  readonly origin?: string | undefined;
-}
-
 /** The state that a job keeps between two runs. */
 export interface Handover {
-  readonly tickets: Tickets;
+  /** The job's position in the line of its connection. */
+  readonly turnTicket?: string;
+  /** The ticket of each connection on which a call was deferred. */
+  readonly tickets?: Readonly<Record<string, string>>;
   /** The hashes of the request ids that previous runs have used, without separators. */
   readonly usedIds?: string;
-  /**
-   * Set if another deferral would be futile: user code ignores deferrals, or loses all progress.
-   */
-  readonly mustWait?: true;
-  /** Whether the next run repeats calls that a previous run has made or withdrawn. */
-  readonly repeatsCalls?: boolean;
-  /** The poll target, under the name that releases store. */
-  readonly look?: PollTarget;
+}
+
+/** A job goes back to its job system for this long. */
+export interface Absence {
+  readonly seconds: number;
+  readonly handover: Handover;
 }
 
 /** The request ids that the code of a job has chosen. A node grants each id only once. */
@@ -66,7 +53,7 @@ export class UsedIds {
     return { ...request, requestId: `${this.#run}/${hash}`, chosenId: request.requestId };
   }
 
-  /** Records the id of a request that was granted, or whose grant may be in transit. */
+  /** Records the id of a request that was granted. */
   add(request: ParsedRequest): void {
     if (!request.hasCallerId) return;
     this.#all.add(this.#all.size < MAX_HASHES ? hashOf(request).slice(0, HASH_LENGTH) : ALL_IDS);
@@ -79,37 +66,16 @@ export class UsedIds {
 
 /** Reads a stored handover. Whatever is not valid is left out. */
 export function parseHandover(stored: unknown) {
-  const { tickets, usedIds, mustWait, repeatsCalls, look } = fieldsOf(stored);
+  const { turnTicket, tickets, usedIds } = fieldsOf(stored);
   const entries = Object.entries(fieldsOf(tickets));
   return {
     tickets: new Map(entries.filter((entry): entry is [string, string] => isTicket(entry[1]))),
     usedIds: new UsedIds(usedIds),
-    mustWait: mustWait === true,
-    repeatsCalls: repeatsCalls === true,
-    pollTarget: parsePollTarget(look),
+    turnTicket: isTicket(turnTicket) ? turnTicket : undefined,
   };
 }
 
-function parsePollTarget(stored: unknown): PollTarget | undefined {
-  const { lane, cost, patience, origin } = fieldsOf(stored);
-  const count = (name: keyof ParsedCost) => {
-    const value = fieldsOf(cost)[name];
-    return typeof value === "number" && value >>> 0 === value ? value : undefined;
-  };
-  const units = count("units");
-  const tokens = count("tokens");
-  if (typeof lane !== "string" || units === undefined) return undefined;
-  const inputTokens = count("inputTokens");
-  const outputTokens = count("outputTokens");
-  return {
-    lane,
-    cost: { units, tokens, inputTokens, outputTokens },
-    ...(typeof patience === "number" && patience >= 0 && { patience }),
-    ...(typeof origin === "string" && { origin }),
-  };
-}
-
-/** Returns the name of a connection in `Tickets`. */
+/** Returns the name of a connection in `Handover.tickets`. */
 export function keyOf({ platform, connection }: ConnectionKey): string {
   return JSON.stringify([platform, connection]);
 }
@@ -122,6 +88,6 @@ function fieldsOf(value: unknown): Record<string, unknown> {
   return typeof value === "object" && value !== null ? (value as Record<string, unknown>) : {};
 }
 
-function isTicket(value: unknown): boolean {
+function isTicket(value: unknown): value is string {
   return typeof value === "string" && value.length <= MAX_TICKET_BYTES && /^[!-~]+$/.test(value);
 }

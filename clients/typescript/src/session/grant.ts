@@ -25,8 +25,6 @@ export interface ParsedGrant {
   readonly ownerNode: bigint;
   /** Set if the grant has a hold. */
   readonly lease: Lease | undefined;
-  /** Set for the first call of a job: the ticket for its later ones. */
-  readonly ticket: string | undefined;
 }
 
 /** Returns nanoseconds, or `undefined` if the duration is missing or negative. */
@@ -59,7 +57,6 @@ export function parseGranted(message: Granted): ParsedGrant | undefined {
     reportWithin: parseDuration(reportWithin),
     wantsReadings: grant.wantsReadings,
     ownerNode,
-    ticket: message.ticket === "" ? undefined : message.ticket,
     lease: lease === undefined ? undefined : { fromMs: msOf(earliestAt), lengthMs: msOf(lease) },
   };
 }

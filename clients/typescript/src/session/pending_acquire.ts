@@ -1,5 +1,4 @@
 import type { ThrottleError } from "../errors.js";
-import type { RateLimit } from "../gen/turnstile/v1/throttle_pb.js";
 import { deliveryBoundOf } from "../arguments/rate_limits.js";
 import { allLimits, type ParsedRequest } from "../arguments/request.js";
 import type { SessionPermit } from "./session_permit.js";
@@ -10,8 +9,6 @@ export interface Refusal {
   readonly retryAfterNanos: bigint;
   /** Description of what blocks the request. It may be empty. */
   readonly blockedBy: string;
-  /** The limit that blocks the request, if one does. */
-  readonly limit?: RateLimit | undefined;
   /** Name of the scope that blocks the request, if one does. */
   readonly scope: string | undefined;
   /** Ticket for the place of a deferred request. It is empty for any other request. */

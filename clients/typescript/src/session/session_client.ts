@@ -347,7 +347,6 @@ export class SessionClient implements LinkListener {
         pending.listener.throttled({
           retryAfterNanos,
           blockedBy: blockedBy === undefined ? "" : describeBlocker(blockedBy),
-          limit: blockedBy?.limit,
           scope: blockedBy?.scope === "" ? undefined : blockedBy?.scope,
           ticket,
           lookAfterNanos: parseDuration(lookAfter),

@@ -62,8 +62,6 @@ const PERIODS: Readonly<Record<Period, WirePeriod>> = {
   month: WirePeriod.MONTH,
 };
 
-const JOB_CALLS = { first: JobCall.FIRST, later: JobCall.LATER, look: JobCall.LOOK } as const;
-
 const REQUEST = fieldNumbers(SessionRequestSchema);
 const ACQUIRE = fieldNumbers(AcquireSchema);
 const KEY = fieldNumbers(ConnectionKeySchema);
@@ -140,8 +138,7 @@ export function writeAcquire(
   }
   if (request.ticket !== undefined)
     writer.tag(ACQUIRE.ticket, LengthDelimited).string(request.ticket);
-  if (request.jobCall !== undefined)
-    writer.tag(ACQUIRE.jobCall, Varint).int32(JOB_CALLS[request.jobCall]);
+  if (request.isLook === true) writer.tag(ACQUIRE.jobCall, Varint).int32(JobCall.LOOK);
   if (request.label !== "") writer.tag(ACQUIRE.label, LengthDelimited).string(request.label);
   const isReturning = mode === "wait" && pending.keepsPlace && now > queuedAt;
   if (isReturning) writeDuration(writer, ACQUIRE.waited, now - queuedAt);

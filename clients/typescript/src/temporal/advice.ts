@@ -1,7 +1,7 @@
 /** The warnings that name an option which the user could change. Each is emitted once. */
 import { clock } from "../base/clock.js";
-import { CauseKind, type Cause, type RateLimit } from "../gen/turnstile/v1/throttle_pb.js";
-import type { CauseWatcher } from "../jobs/blocker.js";
+import { CauseKind, type Cause } from "../gen/turnstile/v1/throttle_pb.js";
+import type { CauseWatcher } from "../tracing/causes.js";
 import { hasWarned, warnOnce } from "../base/process_warning.js";
 import { DEFAULT_NICENESS } from "./niceness.js";
 
@@ -21,10 +21,7 @@ export class ReserveWatcher implements CauseWatcher {
   }
 
   explain({ kind, limit }: Cause): void {
-    if (kind === CauseKind.RESERVE || kind === CauseKind.PACE) this.blockedBy(limit);
-  }
-
-  blockedBy(limit: RateLimit | undefined): void {
+    if (kind !== CauseKind.RESERVE && kind !== CauseKind.PACE) return;
     const { reserve = 0, upToNiceness = 0 } = limit?.headroom ?? {};
     if (reserve === 0 || upToNiceness >= DEFAULT_NICENESS) return;
     warnOnce(

@@ -1,9 +1,9 @@
 /**
- * Amends the activities that workflows schedule, on their way from the sandbox to the server.
+ * Passes the scoping of the activities that workflows schedule through the payload codecs.
  *
- * An interceptor cannot do this: it has no access to the payload codecs, and a bundle may lack it.
- * So this module wraps the private method that encodes all commands, but only for a worker that
- * cannot do without: one with an older SDK, or with a payload codec and without `codecHeaders`.
+ * An interceptor cannot do this, because it has no access to the codecs. So this module wraps the
+ * private method that encodes all commands, but only for a worker that cannot do without: one with
+ * a payload codec and without `codecHeaders`.
  * Must not: add, remove or reorder commands, because histories would no longer replay.
  */
 import type { Payload, PayloadCodec, SerializationContext } from "@temporalio/common";
@@ -15,9 +15,7 @@ import { ENCODED_SCOPING_HEADER, SCOPING_HEADER } from "./scoping.js";
 import sdk from "./sdk.cjs";
 
 interface ScheduleActivity {
-  taskQueue?: string;
   headers?: Record<string, Payload> | null;
-  doNotEagerlyExecute?: boolean;
 }
 
 interface Completion {
@@ -32,11 +30,10 @@ interface CodecRunner {
   encodeCompletion?: (this: CodecRunner, completion: Completion, ...rest: unknown[]) => unknown;
 }
 
-const queuesWithoutEagerDispatch = new Set<string>();
 let isInstalled = false;
 
 /** Begins to amend the commands of all workers. Returns whether the SDK allows that. */
-export function amendCommands(): boolean {
+function amendCommands(): boolean {
   if (isInstalled) return true;
   const prototype = sdk.codecRunnerPrototype(requireOfBundle()) as CodecRunner | undefined;
   const encodeCompletion = prototype?.encodeCompletion;
@@ -44,10 +41,6 @@ export function amendCommands(): boolean {
   prototype.encodeCompletion = async function (completion, ...rest) {
     const commands = completion.successful?.commands ?? [];
     const activities = commands.flatMap(({ scheduleActivity }) => scheduleActivity ?? []);
-    for (const activity of activities) {
-      if (queuesWithoutEagerDispatch.has(activity.taskQueue ?? ""))
-        activity.doNotEagerlyExecute = true;
-    }
     if (this.codecs.length > 0 && this.codecHeaders !== true) await encodeScoping(this, activities);
     return await encodeCompletion.call(this, completion, ...rest);
   };
@@ -64,15 +57,6 @@ export function protectHeaders({ list, coverHeaders }: Codecs): void {
       "payload codec: set the worker's option codecHeaders, or upgrade @turnstile/client " +
       "from Turnstile's repository",
   );
-}
-
-/**
- * Makes the activities of a task queue reach this process only by polling. For eager dispatch, the
- * SDK asks a custom slot supplier once for each activity, and blocks a Tokio task on each answer.
- * After 128 answers that task has used its budget and must yield, which it cannot, so it hangs.
- */
-export function avoidEagerDispatch(taskQueue: string): void {
-  queuesWithoutEagerDispatch.add(taskQueue);
 }
 
 /** A codec may call a remote service, so the activities of a fan-out share one result. */

@@ -9,7 +9,7 @@ import {
 
 import { parseJobScoping, type ParsedJobScoping } from "../arguments/scoping.js";
 import type { ActivityContext } from "./heartbeats.js";
-import { isNiceness, MAX_NICENESS, NICENESS_HEADER, nicenessOfPriority } from "./niceness.js";
+import { isNiceness, MAX_NICENESS, NICENESS_HEADER } from "./niceness.js";
 import { ENCODED_SCOPING_HEADER, SCOPING_HEADER, SCOPING_MEMO } from "./scoping.js";
 
 const BAD_SCOPING = "TurnstileBadScoping";
@@ -21,14 +21,14 @@ export interface Codecs {
   readonly coverHeaders: boolean;
 }
 
-/** Returns the niceness in the workflow's memo, or else that of the activity's priority. */
+/** Returns the niceness in the workflow's memo. */
 export async function nicenessOf(
   headers: Headers,
   { info }: ActivityContext,
   codecs: Codecs,
 ): Promise<number | undefined> {
   const header = headers[NICENESS_HEADER];
-  if (header === undefined) return nicenessOfPriority(info.priority?.priorityKey);
+  if (header === undefined) return undefined;
   const payload = isJson(header) ? header : await decode(header, info, codecs);
   const niceness = defaultPayloadConverter.fromPayload(payload);
   if (isNiceness(niceness)) return niceness;
@@ -55,8 +55,8 @@ export async function scopingOf(
       BAD_SCOPING,
     );
   }
-  const keepsArrivalOrder = encoded === undefined && isJson(header);
-  const payload = keepsArrivalOrder ? header : await decode(header, info, codecs);
+  const isPlain = encoded === undefined && isJson(header);
+  const payload = isPlain ? header : await decode(header, info, codecs);
   try {
     return parseJobScoping(`memo.${SCOPING_MEMO}`, defaultPayloadConverter.fromPayload(payload));
   } catch (error) {

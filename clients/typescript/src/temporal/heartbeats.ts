@@ -2,7 +2,8 @@
  * The heartbeats of one attempt of an activity.
  *
  * Heartbeat details are the only data that Temporal passes from one attempt to the next, so they
- * also carry the handover. The activity's code sees only its own details.
+ * also carry the handover. The activity's code sees only its own details, and no attempt that was
+ * deferred.
  *
  * Promises: a heartbeat has the details as they were when the activity reported them, however its
  * code has changed that object since.
@@ -11,14 +12,18 @@ import type { Payload, PayloadConverter } from "@temporalio/common";
 import type { ActivityInterceptorsFactory } from "@temporalio/worker";
 
 import { clock } from "../base/clock.js";
-import type { Rollback } from "../jobs/job.js";
 import type { Handover } from "../jobs/handover.js";
 
 export type ActivityContext = Parameters<ActivityInterceptorsFactory>[0];
 
+/** After a shorter wait, the code has about as much of its heartbeat timeout left as before. */
+const NOTABLE_WAIT_MS = 50;
+
 /** The heartbeat details of an attempt that was deferred. */
 interface Envelope extends Handover {
   readonly turnstileDeferredAttempt: number;
+  /** How many attempts were deferred so far. */
+  readonly deferredAttempts?: number;
   /** The payload of the activity's own details, in base64, because they need not be JSON. */
   readonly metadata: Record<string, string>;
   readonly data: string;
@@ -35,18 +40,16 @@ export function canIntercept(context: ActivityContext): boolean {
 
 export class Heartbeats {
   /** The handover of the previous attempt, after a deferral. */
-  readonly handover: Partial<Handover> | undefined;
-  /** Returns the details that are safe to store while the attempt is interrupted. */
-  rollback: () => Rollback<unknown> | undefined = () => undefined;
+  readonly handover: Handover | undefined;
   readonly #attempt: number;
   readonly #converter: PayloadConverter;
   readonly #send: (details: unknown) => void;
   readonly #intervalMs: number;
   readonly #hasTimeout: boolean;
-  readonly #inherited: unknown;
+  readonly #deferredAttempts: number = 0;
   #details: unknown;
-  /** Whether the server has older details than the activity has reported. */
-  #isBehind = false;
+  #waits = 0;
+  #isStopped = false;
   #sentAt = clock.now();
   #timer: NodeJS.Timeout | undefined;
 
@@ -63,10 +66,14 @@ export class Heartbeats {
     if (isEnvelope(inherited)) {
       // An older envelope means that the last attempt has failed, so this one is a new request.
       const isLatest = inherited.turnstileDeferredAttempt === info.attempt - 1;
-      this.handover = isLatest ? inherited : { ...inherited, tickets: {} };
-      Object.assign(info, { heartbeatDetails: this.#unpack(inherited) });
+      this.handover = isLatest ? inherited : { usedIds: inherited.usedIds ?? "" };
+      this.#deferredAttempts = inherited.deferredAttempts ?? 0;
+      Object.assign(info, {
+        heartbeatDetails: this.#unpack(inherited),
+        attempt: Math.max(info.attempt - this.#deferredAttempts, 1),
+      });
     }
-    this.#details = this.#inherited = this.#copy(info.heartbeatDetails);
+    this.#details = this.#copy(info.heartbeatDetails);
     // A heartbeat replaces the details, so ours must repeat the activity's latest ones. The SDK has
     // no interceptor for heartbeats.
     const heartbeat = (details?: unknown) => {
@@ -76,51 +83,30 @@ export class Heartbeats {
     Object.assign(context, { heartbeat });
   }
 
-  /** A copy of the details that the activity has reported last. */
-  get details(): unknown {
-    return this.#details;
-  }
-
-  /** Whether a rollback discards all the progress that the activity has reported. */
-  losesAll(rollback: Rollback<unknown> | undefined): boolean {
-    const inherited = this.#inherited;
-    return rollback !== undefined && rollback.progress === inherited && this.#details !== inherited;
-  }
-
-  /** Sends heartbeats until `stop`. Each is due one interval after the last one. */
-  start(): void {
-    const tick = () => {
-      this.#beat();
-      this.start();
+  /** Sends heartbeats while anything waits. Returns a function to call when this wait ends. */
+  beginWait(): () => void {
+    const since = clock.now();
+    if (this.#waits++ === 0) this.#schedule();
+    return () => {
+      if (--this.#waits === 0) clock.clearTimeout(this.#timer);
+      // The code after a wait gets the whole heartbeat timeout.
+      const isNotable = clock.now() - since >= NOTABLE_WAIT_MS;
+      if (isNotable && this.#hasTimeout && !this.#isStopped) this.#beat();
     };
-    this.#timer = clock.setTimeout(
-      tick,
-      Math.max(this.#sentAt + this.#intervalMs - clock.now(), 0),
-    );
   }
 
+  /** Ends our heartbeats. A wait that outlives the attempt must not replace its last details. */
   stop(): void {
+    this.#isStopped = true;
     clock.clearTimeout(this.#timer);
   }
 
-  /** Gives the code after a wait the whole heartbeat timeout. */
-  renew(): void {
-    if (this.#hasTimeout) this.#beat();
-  }
-
-  /**
-   * Stores the details for the next attempt, with a handover if there is one. The SDK delivers them
-   * with the failure of this attempt.
-   */
-  leave(rollback: Rollback<unknown> | undefined, handover?: Handover): void {
-    const details = rollback === undefined ? this.#details : rollback.progress;
-    if (handover === undefined || isEmpty(handover)) {
-      if (this.#isBehind) this.#send(details);
-      return;
-    }
-    const { metadata, data } = this.#converter.toPayload(details);
+  /** Stores a handover beside the details. The SDK delivers both with the attempt's failure. */
+  handOver(handover: Handover): void {
+    const { metadata, data } = this.#converter.toPayload(this.#details);
     const envelope: Envelope = {
       turnstileDeferredAttempt: this.#attempt,
+      deferredAttempts: this.#deferredAttempts + 1,
       ...handover,
       metadata: mapValues(metadata ?? {}, toBase64),
       data: toBase64(data ?? new Uint8Array()),
@@ -128,13 +114,18 @@ export class Heartbeats {
     this.#send(envelope);
   }
 
-  /** A worker can die at any moment, so details that may skip work never reach the server. */
+  #schedule(): void {
+    const tick = () => {
+      this.#beat();
+      this.#schedule();
+    };
+    const ms = Math.max(this.#sentAt + this.#intervalMs - clock.now(), 0);
+    this.#timer = clock.setTimeout(tick, ms);
+  }
+
   #beat(): void {
-    const rollback = this.rollback();
-    const details = rollback === undefined ? this.#details : rollback.progress;
-    this.#isBehind = details !== this.#details;
     this.#sentAt = clock.now();
-    this.#send(details);
+    this.#send(this.#details);
   }
 
   /** Only the converter can copy every value that it accepts. */
@@ -154,10 +145,6 @@ export class Heartbeats {
     const payload = { metadata: mapValues(metadata, fromBase64), data: fromBase64(data) };
     return this.#converter.fromPayload(payload);
   }
-}
-
-function isEmpty({ tickets, ...rest }: Handover): boolean {
-  return Object.keys(tickets).length + Object.keys(rest).length === 0;
 }
 
 function isEnvelope(details: unknown): details is Envelope {

@@ -1,33 +1,27 @@
 /** Makes the activities of a Temporal worker wait for their turn without blocking the worker. */
 /// <reference types="node" preserve="true" />
 import { defaultPayloadConverter, type PayloadConverter } from "@temporalio/common";
-import type { TunerHolder, WorkerOptions, WorkerPlugin } from "@temporalio/worker";
+import type { WorkerOptions, WorkerPlugin } from "@temporalio/worker";
 
 import { requireOfBundle } from "../base/bundled.js";
-import { parseStrictOrder } from "../jobs/strict_order.js";
-import { clock } from "../base/clock.js";
-import { WorkerLanes } from "../jobs/worker_lanes.js";
+import { DEFAULT_PATIENCE_SECONDS, Door } from "../jobs/door.js";
+import { checkFunction } from "../jobs/options.js";
 import { warnOnce } from "../base/process_warning.js";
 import { parseOptions } from "../arguments/request.js";
 import { boolean, optional } from "../arguments/values.js";
 import { ReserveWatcher } from "./advice.js";
-import { Attempt, type WorkerState } from "./attempt.js";
-import { ClosedWorkflows } from "./closed_workflows.js";
-import { amendCommands, avoidEagerDispatch, protectHeaders } from "./commands.js";
+import { Attempt, type ConnectionOf, type WorkerState } from "./attempt.js";
+import { protectHeaders } from "./commands.js";
 import { canIntercept } from "./heartbeats.js";
 import { DEFAULT_NICENESS, isNiceness, MAX_NICENESS } from "./niceness.js";
 import sdk from "./sdk.cjs";
-import { Seats } from "./seats.js";
-import { ActivitySlots } from "./slots.js";
 
 /** The oldest supported minor version of the SDK 1.x. */
 const MIN_SDK_MINOR = 12;
-/**
- * The oldest minor version that can lend slots, which needs a plugin to turn eager dispatch off.
- */
-const MIN_LENDING_MINOR = 14;
-/** The oldest minor version with an option to turn eager dispatch off, without a private hook. */
-const MIN_EAGER_OPTION_MINOR = 22;
+/** The oldest minor version that has plugins. */
+const MIN_PLUGIN_MINOR = 14;
+/** The number of activity slots that the SDK gives a worker by default. */
+const DEFAULT_SLOTS = 100;
 const PLUGIN_NAME = "turnstile";
 /** How often a waiting activity hands a heartbeat to the SDK, which sends them at its own rate. */
 const HEARTBEAT_MS = 5000;
@@ -35,9 +29,13 @@ const HEARTBEAT_MS = 5000;
 /** The options of `withTurnstile`. */
 export interface TemporalOptions {
   /**
-   * Number of activities that may wait without counting against
-   * `maxConcurrentActivityTaskExecutions`. One connection may use half of the waiting capacity that
-   * other connections leave free. Further activities are deferred. Default: 1000.
+   * Returns the connection of an activity, which lets the activity make way before its code begins.
+   * Default: its first argument, or a field of that, if it is a connection.
+   */
+  connectionOf?: ConnectionOf | undefined;
+  /**
+   * Number of activities of one connection that may wait for its limit in their slots. With 0, an
+   * activity begins only at its turn. Default: half of the slots that other activities leave.
    */
   maxWaitingActivities?: number | undefined;
   /**
@@ -50,16 +48,7 @@ export interface TemporalOptions {
    * Default: 2, which matches Temporal's default key 3.
    */
   defaultNiceness?: number | undefined;
-  /**
-   * Whether every waiting activity lends its slot, also without a heartbeat timeout, with limited
-   * attempts, and in a worker with one slot. Activities can then time out or repeat calls where
-   * they would not with plain `throttle`. Default: false.
-   */
-  deferEagerly?: boolean | undefined;
-  /**
-   * Whether all calls of one niceness start in the order in which they were made. No activity then
-   * lends its slot or goes first, so a backlog can fill the worker. Default: false.
-   */
+  /** Whether no activity makes way, so that a backlog can fill the worker. Default: false. */
   strictOrder?: boolean | undefined;
 }
 
@@ -74,7 +63,8 @@ export const workflowInterceptorModule = sdk.workflowModulePath();
 /**
  * Returns the options for one `Worker.create`. The activities of that worker call `throttle` as any
  * other code does. A waiting activity sends heartbeats, and leaves the queue when it is cancelled
- * or times out. With a heartbeat timeout and unlimited attempts, it also lends its slot to others.
+ * or times out. One that names its connection and has unlimited attempts makes way for others until
+ * its turn, before its code begins.
  *
  * @throws TypeError or RangeError if an option is not valid.
  * @throws Error if the version of `@temporalio/worker` is not supported.
@@ -82,37 +72,28 @@ export const workflowInterceptorModule = sdk.workflowModulePath();
 export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = {}): WorkerOptions {
   const version = sdk.sdkVersion(requireOfBundle());
   const minor = parseMinor(version);
-  const canLend =
-    minor >= MIN_EAGER_OPTION_MINOR || (minor >= MIN_LENDING_MINOR && amendCommands());
-  const { maxWaiting, heartbeatMs, defaultNiceness, deferEagerly, strictOrder } =
+  const { connectionOf, maxWaiting, heartbeatMs, defaultNiceness, strictOrder } =
     parseTemporalOptions(options);
   if (worker.plugins?.some(({ name }) => name === PLUGIN_NAME) === true) {
     throw new TypeError("the options are a result of withTurnstile: call it only once");
   }
-  const { lending, rest = worker } =
-    (canLend && !strictOrder ? withLending(worker, maxWaiting, deferEagerly) : undefined) ?? {};
-  if (!canLend && !strictOrder) {
-    warnOnce(
-      "TURNSTILE_NO_LENDING",
-      `with @temporalio/worker ${version}, a waiting activity keeps its slot and can hold up ` +
-        `urgent ones: install 1.${MIN_EAGER_OPTION_MINOR} or later, which lends that slot`,
-    );
-  }
+  const slots = slotsOf(worker);
   const { payloadConverterPath, payloadCodecs = [] } = worker.dataConverter ?? {};
   const state: WorkerState = {
-    lending,
-    deferEagerly,
-    strictOrder,
+    doors: {
+      regular: new Door({ slots: () => slots, maxShare: maxWaiting }),
+      local: new Door({ slots: () => Infinity }),
+    },
+    // The activities of a worker with one slot may rely on running one after the other.
+    makesWay: !strictOrder && slots > 1,
+    patienceSeconds: maxWaiting === 0 ? 0 : DEFAULT_PATIENCE_SECONDS,
+    connectionOf,
     reserves: options.defaultNiceness === undefined ? new ReserveWatcher() : undefined,
-    maxWaiting,
     heartbeatMs: heartbeatMs ?? HEARTBEAT_MS,
     defaultNiceness,
-    workerLanes: new WorkerLanes(),
-    durationsMs: new Map(),
-    graceMs: () => Infinity,
     // An SDK that has plugins reports the final converter and codecs when the worker starts.
     converter:
-      payloadConverterPath === undefined || canLend
+      payloadConverterPath === undefined || minor >= MIN_PLUGIN_MINOR
         ? defaultPayloadConverter
         : (sdk.payloadConverterAt(payloadConverterPath, requireOfBundle()) as PayloadConverter),
     codecs: { list: payloadCodecs, coverHeaders: worker.codecHeaders === true },
@@ -121,13 +102,13 @@ export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = 
   const { activity = [], workflowModules = [] } = worker.interceptors ?? {};
   const ownModules = worker.workflowBundle === undefined ? [workflowInterceptorModule] : [];
   return {
-    ...rest,
+    ...worker,
     // By default, the SDK holds heartbeats back for up to a minute, and with them cancellations.
     ...(heartbeatMs !== undefined && {
       maxHeartbeatThrottleInterval: worker.maxHeartbeatThrottleInterval ?? heartbeatMs,
       defaultHeartbeatThrottleInterval: worker.defaultHeartbeatThrottleInterval ?? heartbeatMs,
     }),
-    plugins: [...(worker.plugins ?? []), followWorker(state, minor)],
+    plugins: [...(worker.plugins ?? []), followWorker(state)],
     interceptors: {
       ...worker.interceptors,
       activity: [
@@ -143,7 +124,9 @@ export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = 
           }
           const attempt = new Attempt(context, state);
           return {
-            inbound: { execute: (input, next) => attempt.run(input.headers, () => next(input)) },
+            inbound: {
+              execute: (input, next) => attempt.run(input.headers, input.args, () => next(input)),
+            },
           };
         },
         ...activity,
@@ -164,18 +147,19 @@ function parseMinor(version: string): number {
 
 function parseTemporalOptions(options: unknown) {
   const {
-    maxWaitingActivities = 1000,
+    connectionOf,
+    maxWaitingActivities,
     heartbeatSeconds,
     defaultNiceness = DEFAULT_NICENESS,
-    deferEagerly = false,
     strictOrder = false,
   } = parseOptions(options, [
+    "connectionOf",
     "maxWaitingActivities",
     "heartbeatSeconds",
     "defaultNiceness",
-    "deferEagerly",
     "strictOrder",
   ]);
+  checkFunction("connectionOf", connectionOf, "(args) => connections[args[0]]");
   const niceness = number("defaultNiceness", defaultNiceness);
   if (!isNiceness(niceness)) {
     throw new RangeError(
@@ -186,72 +170,26 @@ function parseTemporalOptions(options: unknown) {
   if (seconds !== undefined && !(seconds >= 0.1 && seconds <= 60)) {
     throw new RangeError(`heartbeatSeconds is ${seconds}: it must be 0.1 to 60 seconds`);
   }
-  const maxWaiting = count("maxWaitingActivities", maxWaitingActivities, 0);
+  const maxWaiting = optional(maxWaitingActivities, (it) => count("maxWaitingActivities", it));
   const heartbeatMs = seconds && Math.round(seconds * 1000);
   return {
+    connectionOf: connectionOf as ConnectionOf | undefined,
     maxWaiting,
     heartbeatMs,
     defaultNiceness: niceness,
-    deferEagerly: boolean("deferEagerly", deferEagerly),
-    strictOrder: parseStrictOrder(strictOrder, { deferEagerly }),
+    strictOrder: boolean("strictOrder", strictOrder),
   };
 }
 
-/** Returns activity slots that can be lent, and the options of a worker that uses them. */
-function withLending(worker: WorkerOptions, maxLent: number, isEager: boolean) {
-  const { tuner, maxRunning, rest } = splitSlotOptions(worker);
-  // The activities of such a worker may rely on running one after the other.
-  if (maxRunning === 1 && !isEager) return undefined;
-  const slots = new ActivitySlots({ count: maxRunning, maxLent });
-  return {
-    lending: { seats: new Seats(slots), workflows: new ClosedWorkflows(maxRunning) },
-    rest: {
-      ...rest,
-      tuner: { ...tuner, activityTaskSlotSupplier: slots },
-      // Only recent SDKs know this option. `avoidEagerDispatch` has the reason.
-      maxEagerActivityReservationsPerWorkflowTask: 0,
-    },
-  };
-}
-
-/** Moves the numbers of slots into a tuner, because the SDK refuses options that have both. */
-function splitSlotOptions(worker: WorkerOptions) {
-  const {
-    maxConcurrentActivityTaskExecutions: activities,
-    maxConcurrentLocalActivityExecutions: localActivities,
-    maxConcurrentWorkflowTaskExecutions: workflowTasks,
-    maxConcurrentNexusTaskExecutions: nexusTasks,
-    ...rest
-  } = worker;
-  if (
-    worker.tuner !== undefined &&
-    (activities ?? localActivities ?? workflowTasks) !== undefined
-  ) {
-    throw new TypeError("tuner and a maxConcurrent…Executions option are both set: remove one");
-  }
-  // The defaults are those of the SDK.
-  const tuner = worker.tuner ?? {
-    activityTaskSlotSupplier: fixedSize(activities ?? 100),
-    localActivityTaskSlotSupplier: fixedSize(localActivities ?? 100),
-    workflowTaskSlotSupplier: fixedSize(workflowTasks ?? 40),
-    nexusTaskSlotSupplier: fixedSize(nexusTasks ?? 100),
-  };
-  if (
-    !("activityTaskSlotSupplier" in tuner) ||
-    tuner.activityTaskSlotSupplier.type !== "fixed-size"
-  ) {
-    throw new TypeError(
-      "tuner has no fixed number of activity slots: withTurnstile needs an " +
-        'activityTaskSlotSupplier of the type "fixed-size", or no tuner',
-    );
-  }
-  const field = worker.tuner === undefined ? "maxConcurrentActivityTaskExecutions" : "numSlots";
-  const maxRunning = count(field, tuner.activityTaskSlotSupplier.numSlots, 1);
-  return { tuner: tuner satisfies TunerHolder, maxRunning, rest };
+/** A tuner that has no fixed number of slots adds some when waiting activities take them. */
+function slotsOf({ tuner, maxConcurrentActivityTaskExecutions }: WorkerOptions): number {
+  if (tuner === undefined) return maxConcurrentActivityTaskExecutions ?? DEFAULT_SLOTS;
+  const supplier = "activityTaskSlotSupplier" in tuner ? tuner.activityTaskSlotSupplier : undefined;
+  return supplier?.type === "fixed-size" ? supplier.numSlots : Infinity;
 }
 
 /** Returns a plugin that reads the worker's final options, after all other plugins. */
-function followWorker(state: WorkerState, minor: number): WorkerPlugin {
+function followWorker(state: WorkerState): WorkerPlugin {
   let hasRun = false;
   return {
     name: PLUGIN_NAME,
@@ -259,34 +197,22 @@ function followWorker(state: WorkerState, minor: number): WorkerPlugin {
       if (hasRun)
         throw new Error("a worker has run with these options: call withTurnstile for each");
       hasRun = true;
-      const { loadedDataConverter, codecHeaders, taskQueue, shutdownGraceTimeMs } = worker.options;
-      let endsAt = Infinity;
-      state.graceMs = () => {
-        // The SDK has no event for the beginning of a shutdown.
-        if (worker.getState() !== "RUNNING")
-          endsAt = Math.min(endsAt, clock.now() + shutdownGraceTimeMs);
-        return endsAt - clock.now();
-      };
+      const { loadedDataConverter, codecHeaders } = worker.options;
       state.converter = loadedDataConverter.payloadConverter;
       state.codecs = {
         list: loadedDataConverter.payloadCodecs,
         coverHeaders: codecHeaders === true,
       };
       protectHeaders(state.codecs);
-      if (state.lending && minor < MIN_EAGER_OPTION_MINOR) avoidEagerDispatch(taskQueue);
       await next(worker);
     },
   };
 }
 
-function fixedSize(numSlots: number) {
-  return { type: "fixed-size", numSlots } as const;
-}
-
-function count(field: string, value: unknown, min: number): number {
+function count(field: string, value: unknown): number {
   const parsed = number(field, value);
-  if (Number.isSafeInteger(parsed) && parsed >= min) return parsed;
-  throw new RangeError(`${field} is ${parsed}: it must be an integer of at least ${min}`);
+  if (Number.isSafeInteger(parsed) && parsed >= 0) return parsed;
+  throw new RangeError(`${field} is ${parsed}: it must be an integer of at least 0`);
 }
 
 function number(field: string, value: unknown): number {

@@ -1,6 +1,6 @@
 /**
  * Passes the niceness, the tenant and the scopes in a workflow's memo to its activities and child
- * workflows.
+ * workflows, and gives each activity the priority of its niceness.
  *
  * The module runs in the sandbox of workflows, so it must not import the client. It adds no
  * command, so histories that were recorded without it still replay.
@@ -13,6 +13,7 @@ import {
 } from "@temporalio/workflow";
 import type { Priority } from "@temporalio/common";
 
+import { connectionIn } from "../jobs/naming.js";
 import { isNiceness, NICENESS_HEADER, NICENESS_MEMO, priorityKeyOf } from "./niceness.js";
 import { SCOPING_HEADER, SCOPING_MEMO } from "./scoping.js";
 
@@ -22,7 +23,10 @@ export const interceptors: WorkflowInterceptorsFactory = () => ({
       scheduleActivity: (input, next) =>
         next({
           ...withHeader(input, NICENESS_HEADER, ownNiceness()),
-          options: withPriority(input.options, ownNiceness()),
+          options: withPriority(
+            input.options,
+            connectionIn(input.args[0])?.niceness ?? ownNiceness(),
+          ),
         }),
       scheduleLocalActivity: (input, next) =>
         next(withHeader(input, NICENESS_HEADER, ownNiceness())),

@@ -15,6 +15,13 @@ const MAX_DELAY_MS = 1600;
 const TIMEOUT_MS = 1000;
 const MAX_IN_FLIGHT = 8;
 
+/** Receives the cause of a long wait. */
+export interface CauseWatcher {
+  /** Whether to query the node for the cause now. Each query costs a request. */
+  isDue(): boolean;
+  explain(cause: Cause): void;
+}
+
 let inFlight = 0;
 
 /** Calls `Explain`. It returns `undefined` while no node has the request. */
