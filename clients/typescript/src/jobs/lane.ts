@@ -6,6 +6,8 @@ import { clock } from "../base/clock.js";
 const HELD_UP_MS = 1000;
 /** A call that has waited for less may only have been slow to reach its node. */
 const LATENCY_MS = 50;
+/** A job that is away for longer has looked again meanwhile, or no longer exists. */
+const MAX_AWAY_MS = 3_600_000;
 
 /** A job that is at the door, or has begun. */
 export interface Member {
@@ -22,6 +24,8 @@ export class Lane {
   readonly #waits = new Set<{ readonly since: number }>();
   /** The jobs of a new backlog would otherwise all begin before the first one has to wait. */
   #heldUpUntil = clock.now() + HELD_UP_MS;
+  /** The most urgent of the jobs that have made way, and when the last such job has its turn. */
+  #away = { niceness: 0, until: 0 };
 
   /** Whether a further job is likely to wait in its slot. */
   get isHeldUp(): boolean {
@@ -33,8 +37,23 @@ export class Lane {
     return oldest !== undefined && clock.now() - oldest.since >= LATENCY_MS;
   }
 
-  get isEmpty(): boolean {
-    return this.line.size + this.begun.size === 0;
+  /** Whether nothing is left to remember. */
+  get isOver(): boolean {
+    const isEmpty = this.line.size + this.begun.size === 0;
+    return isEmpty && !this.isHeldUp && this.awayNiceness === undefined;
+  }
+
+  /** The lowest niceness of the jobs that have made way here, and still wait for their turn. */
+  get awayNiceness(): number | undefined {
+    return clock.now() < this.#away.until ? this.#away.niceness : undefined;
+  }
+
+  noteAbsence({ niceness }: Member, turnSeconds: number): void {
+    const lowest = this.awayNiceness ?? Infinity;
+    if (niceness > lowest) return;
+    const until = clock.now() + Math.min(turnSeconds * 1000, MAX_AWAY_MS);
+    const previous = niceness === lowest ? this.#away.until : 0;
+    this.#away = { niceness, until: Math.max(until, previous) };
   }
 
   holdUp(ms = HELD_UP_MS): void {
