@@ -11,7 +11,7 @@ import { boolean, integer, optional } from "../arguments/values.js";
 import { requireOfBundle } from "../base/bundled.js";
 import { clock } from "../base/clock.js";
 import type { AnyConnection, JobScoping } from "../connection.js";
-import { DEFAULT_PATIENCE_SECONDS, Door, type NoWay, type Way } from "../jobs/door.js";
+import { Door, type NoWay, type Way } from "../jobs/door.js";
 import { Job } from "../jobs/job.js";
 import { checkFunction, namedConnection } from "../jobs/options.js";
 import { JobData, type QueueJob } from "./job_data.js";
@@ -110,7 +110,7 @@ function wayOf(
     return { remedy: "put its connection into the job's data, or set connectionOf" };
   if (keepsOrder && isSerial(connection))
     return { remedy: "set deferAfterSeconds, unless the jobs must keep their order" };
-  return { connection, patienceSeconds: deferAfterSeconds ?? DEFAULT_PATIENCE_SECONDS };
+  return { connection, patienceSeconds: deferAfterSeconds };
 }
 
 function isSerial(connection: AnyConnection): boolean {

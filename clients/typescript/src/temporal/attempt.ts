@@ -37,7 +37,7 @@ export interface WorkerState {
   /** Local activities have slots of their own. */
   readonly doors: { readonly regular: Door; readonly local: Door };
   readonly makesWay: boolean;
-  readonly patienceSeconds: number;
+  readonly patienceSeconds: number | undefined;
   readonly connectionOf: ConnectionOf | undefined;
   /** Not set if the user has chosen the default niceness. */
   readonly reserves: ReserveWatcher | undefined;

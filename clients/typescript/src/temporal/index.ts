@@ -4,7 +4,7 @@ import { defaultPayloadConverter, type PayloadConverter } from "@temporalio/comm
 import type { WorkerOptions, WorkerPlugin } from "@temporalio/worker";
 
 import { requireOfBundle } from "../base/bundled.js";
-import { DEFAULT_PATIENCE_SECONDS, Door } from "../jobs/door.js";
+import { Door } from "../jobs/door.js";
 import { checkFunction } from "../jobs/options.js";
 import { warnOnce } from "../base/process_warning.js";
 import { parseOptions } from "../arguments/request.js";
@@ -86,7 +86,7 @@ export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = 
     },
     // The activities of a worker with one slot may rely on running one after the other.
     makesWay: !strictOrder && slots > 1,
-    patienceSeconds: maxWaiting === 0 ? 0 : DEFAULT_PATIENCE_SECONDS,
+    patienceSeconds: maxWaiting === 0 ? 0 : undefined,
     connectionOf,
     reserves: options.defaultNiceness === undefined ? new ReserveWatcher() : undefined,
     heartbeatMs: heartbeatMs ?? HEARTBEAT_MS,
