@@ -1,7 +1,6 @@
 import { activityInfo, heartbeat } from "@temporalio/activity";
-import { throttle } from "@turnstile/client";
+import { throttle, type Connection } from "@turnstile/client";
 
-import { crm } from "./connections.js";
 import { asCustomer, fetchWithKey } from "./credentials.js";
 import { storePage } from "./store.js";
 
@@ -17,13 +16,14 @@ interface Progress {
 }
 
 /** Stores all pages of a list. A retry continues after the page of the last heartbeat. */
-export async function importList(customer: string, list: string): Promise<void> {
+export async function importList(connection: Connection, list: string): Promise<void> {
+  const customer = connection.connection;
   const checkpoint = activityInfo().heartbeatDetails as Progress | undefined;
   const progress = checkpoint ?? { page: 0, hasMore: true };
   await asCustomer(customer, async () => {
     while (progress.hasMore) {
       progress.page += 1;
-      const { records, hasMore } = await getPage(customer, list, progress.page);
+      const { records, hasMore } = await getPage(connection, list, progress.page);
       await storePage(`${customer}.${list}.${progress.page}`, records);
       progress.hasMore = hasMore;
       heartbeat(progress);
@@ -31,9 +31,9 @@ export async function importList(customer: string, list: string): Promise<void> 
   });
 }
 
-async function getPage(customer: string, list: string, page: number): Promise<Page> {
-  const url = `${process.env["PLATFORM_URL"]}/${customer}/${list}?page=${page}`;
-  const response = await throttle(crm(customer), () => fetchWithKey(url));
+async function getPage(connection: Connection, list: string, page: number): Promise<Page> {
+  const url = `${process.env["PLATFORM_URL"]}/${connection.connection}/${list}?page=${page}`;
+  const response = await throttle(connection, () => fetchWithKey(url));
   const body = await response.text();
   if (!response.ok) throw new Error(`the platform has answered with ${response.status}: ${body}`);
   return JSON.parse(body) as Page;
