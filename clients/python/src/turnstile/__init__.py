@@ -7,7 +7,6 @@
 """
 
 from ._base.log import Logger
-from ._jobs.job import dismiss_deferral
 from .aio import AsyncTurnstile
 from .allocation import Allocation, AllocationClient
 from .client import Turnstile
@@ -100,7 +99,6 @@ __all__ = [
     "WrongType",
     "current_hold",
     "default_client",
-    "dismiss_deferral",
     "throttle",
     "wrap",
 ]

@@ -7,11 +7,10 @@ from urllib.parse import quote
 
 from . import _check
 from ._base import time
-from ._jobs.job import scoped
 from ._wire.faults import NodeFaults
 from ._wire.grpc import NodeFailed
 from ._wire.json_call import call_json, to_fault
-from .connection import Connection, ConnectionLike
+from .connection import Connection
 from .credentials import Credentials
 from .errors import InvalidInput, Refused, Unavailable
 
@@ -30,10 +29,9 @@ class Penalty:
 
     @classmethod
     def of(
-        cls, connection: ConnectionLike, seconds: float, scope: str | None, whole_connection: bool
+        cls, connection: Connection, seconds: float, scope: str | None, whole_connection: bool
     ) -> Penalty:
         """Raises :class:`~turnstile.InvalidInput` that names the argument."""
-        checked = scoped(connection)
         seconds = _check.seconds("seconds", seconds, 0, _check.MAX_PAUSE_SECONDS)
         if _check.boolean("whole_connection", whole_connection):
             if scope is not None:
@@ -41,9 +39,9 @@ class Penalty:
                 raise InvalidInput("scope", rule)
         elif scope is not None:
             _check.name("scope", scope)
-        elif checked.scopes:
-            scope = checked.scopes[0].name
-        return cls(checked, scope, seconds)
+        elif connection.scopes:
+            scope = connection.scopes[0].name
+        return cls(connection, scope, seconds)
 
 
 def penalize(nodes: tuple[str, ...], credentials: Credentials, penalty: Penalty) -> None:

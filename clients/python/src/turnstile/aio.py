@@ -12,6 +12,7 @@ from ._check import NANOS
 from ._holds.lease import Lease
 from ._holds.nesting import InnerCall
 from ._ids import IdOptions
+from ._jobs.job import scoped
 from ._penalty import Penalty
 from ._process import DEFAULT_MAX_WAITING, SessionHandle
 from ._sessions import late_loops
@@ -87,7 +88,7 @@ class AsyncTurnstile(AsyncThrottling):
         whole_connection: bool = False,
     ) -> None:
         """See :meth:`AsyncThrottling.penalize`."""
-        penalty = Penalty.of(connection, seconds, scope, whole_connection)
+        penalty = Penalty.of(scoped(connection), seconds, scope, whole_connection)
         await asyncio.to_thread(self._handle.penalize, penalty)
 
     async def _take_over(self, permit: bytes) -> Lease:

@@ -17,6 +17,7 @@ from ._embedded_node import NO_PEERS, EmbeddedNode
 from ._holds.lease import Lease
 from ._holds.nesting import InnerCall
 from ._ids import IdOptions
+from ._jobs.job import scoped
 from ._penalty import Penalty
 from ._process import DEFAULT_MAX_WAITING, SessionHandle
 from ._sessions.interrupt import joined_thread
@@ -210,7 +211,7 @@ class Turnstile(BlockingThrottling):
         whole_connection: bool = False,
     ) -> None:
         """See :meth:`BlockingThrottling.penalize`."""
-        self._handle.penalize(Penalty.of(connection, seconds, scope, whole_connection))
+        self._handle.penalize(Penalty.of(scoped(connection), seconds, scope, whole_connection))
 
     def _take_over(self, permit: bytes) -> Lease:
         session = self._handle.sessions.first

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, fields, is_dataclass
+from dataclasses import field as dataclass_field
 from functools import lru_cache, partial
 from itertools import zip_longest
 from typing import TYPE_CHECKING, Literal, TypeAlias, cast
@@ -68,7 +69,7 @@ MAX_REMEMBERED_LIMITS = 1024
 
 
 class _Unset(int):
-    """The default of the numbers that only some kinds of limits have. They are 0 in the others."""
+    """The default of a number that is 0 unless it is set."""
 
 
 _UNSET = _Unset()
@@ -323,7 +324,7 @@ _CHECKS: dict[str, Callable[[str, object], object]] = {
 def _is(limit: RateLimit, name: str, default: object) -> bool:
     """Whether a field has its default. ``dataclasses.replace`` passes defaults as arguments."""
     value = getattr(limit, name)
-    return value is default or (type(value) in (int, str) and value == default)
+    return value is default or (type(value) in (int, float, str) and value == default)
 
 
 def _check_kind(path: str, names: Mapping[str, str], stated: Sequence[str]) -> None:
@@ -418,7 +419,8 @@ class Connection(_Encodable):
     """An account at a platform, its rate limits, and the priority of its requests.
 
     ``rate_limit`` is one limit or a list of 1 to 8. A call needs room in all of them, and is
-    charged to all of them.
+    charged to all of them. The arguments ``rate_limits`` and ``has_niceness`` are for code that
+    rebuilds a dataclass from its fields, such as Temporal's data converter.
 
     Raises :class:`~turnstile.InvalidInput`, which names the field, for a wrong value, and its
     subclass :class:`~turnstile.WrongType` for a wrong type.
@@ -429,7 +431,9 @@ class Connection(_Encodable):
     connection: str
     """Name of the connection, such as a workspace: 1 to 256 bytes of UTF-8 without NUL."""
     niceness: int
-    """The priority, 0 to 2**32 - 1. Requests with lower niceness are served first."""
+    """The priority, 0 to 2**32 - 1. Requests with lower niceness are served first. If it is not
+    set, it is 0, and a call inside a job has the niceness of the job.
+    """
     rate_limits: tuple[RateLimit, ...]
     """The limits."""
     scopes: tuple[Scope, ...]
@@ -446,20 +450,25 @@ class Connection(_Encodable):
     """Text that operators see beside a waiting request: at most 256 bytes of UTF-8. Default: the
     label of the running job, which an empty text suppresses.
     """
+    has_niceness: bool = dataclass_field(compare=False, repr=False)
+    """Whether the niceness is set, even to 0."""
 
     def __init__(
         self,
         platform: str,
         connection: str,
-        niceness: int = 0,
+        niceness: int = _UNSET,
         *,
-        rate_limit: RateLimitLike | Sequence[RateLimitLike],
+        rate_limit: RateLimitLike | Sequence[RateLimitLike] | None = None,
         scopes: Sequence[ScopeLike] | None = None,
         fairness_key: str | None = None,
         fairness_weight: int | None = None,
         label: str | None = None,
+        rate_limits: Sequence[RateLimitLike] | None = None,
+        has_niceness: bool = True,
     ) -> None:
-        self._fill(platform, connection, niceness, _limits(rate_limit, "rate_limit"))
+        limits = _limits(rate_limits if rate_limit is None else rate_limit, "rate_limit")
+        self._fill(platform, connection, niceness if has_niceness or niceness else _UNSET, limits)
         self._fill_scoping(check_scopes(scopes), *check_tenant(fairness_key, fairness_weight))
         object.__setattr__(self, "label", _check.label(label))
 
@@ -468,7 +477,10 @@ class Connection(_Encodable):
     ) -> None:
         object.__setattr__(self, "platform", _check.name("platform", platform))
         object.__setattr__(self, "connection", _check.name("connection", connection))
-        object.__setattr__(self, "niceness", _check.integer("niceness", niceness, 0))
+        is_set = niceness is not _UNSET
+        number = _check.integer("niceness", niceness, 0) if is_set else 0
+        object.__setattr__(self, "niceness", number)
+        object.__setattr__(self, "has_niceness", is_set)
         object.__setattr__(self, "rate_limits", limits)
 
     def _fill_scoping(self, scopes: tuple[Scope, ...], key: str | None, weight: int | None) -> None:
@@ -493,7 +505,7 @@ class Connection(_Encodable):
         connection._fill(
             _check.required("", mapping, "platform"),
             _check.required("", mapping, "connection"),
-            mapping.get("niceness", 0),
+            mapping.get("niceness", _UNSET),
             limits,
         )
         connection._fill_scoping(
@@ -505,9 +517,10 @@ class Connection(_Encodable):
 
 
 def _restore_connection(connection: Connection, state: list[object]) -> None:
-    """Unpickles a connection. One from a former release has no scopes, tenant or label."""
+    """Unpickles a connection. One from a former release has fewer fields."""
     connection._fill_scoping((), None, None)
     object.__setattr__(connection, "label", None)
+    object.__setattr__(connection, "has_niceness", bool(state[2]))
     for field, value in zip(fields(connection), state, strict=False):
         object.__setattr__(connection, field.name, value)
 
@@ -516,6 +529,25 @@ Connection.__setstate__ = _restore_connection  # type: ignore[attr-defined]
 
 ConnectionLike: TypeAlias = "Connection | Mapping[str, object]"
 """A connection, or a mapping that :meth:`Connection.of` accepts."""
+
+
+def to_mapping(value: object) -> object:
+    """Converts a connection, or a part of it, to the JSON form that :meth:`Connection.of` reads."""
+    if isinstance(value, tuple):
+        return [to_mapping(item) for item in value]
+    if not is_dataclass(value):
+        return value
+    stated = {field.name: getattr(value, field.name) for field in fields(value)}
+    if isinstance(value, Connection) and not stated.pop("has_niceness"):
+        del stated["niceness"]
+    if isinstance(value, RateLimit):
+        stated = {name: it for name, it in stated.items() if not _is(value, name, _DEFAULTS[name])}
+    return {_camel_case(name): to_mapping(it) for name, it in stated.items() if it is not None}
+
+
+def _camel_case(name: str) -> str:
+    first, *others = name.split("_")
+    return first + "".join(word.capitalize() for word in others)
 
 
 def _limits_key(mapping: Mapping[str, object], path: str) -> str:

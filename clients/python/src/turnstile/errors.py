@@ -64,10 +64,6 @@ class Deferred(NotNow):
         """The seconds after which :attr:`retry_after` is too old to sleep on, because a pause may
         end or a limit may rise. ``None`` from the fake.
         """
-        self._max_concurrent = 0
-        """The concurrent calls of the limit that blocks the request; 0 for another kind."""
-        self._reserved_up_to: int | None = None
-        """The highest niceness that may use the reserve of that limit, if it has a reserve."""
 
     def __str__(self) -> str:
         cause = f": {self.blocked_by}" if self.blocked_by else ""

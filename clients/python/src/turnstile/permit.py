@@ -120,7 +120,6 @@ class BasePermit:
     _hold: weakref.ref[Hold] | None = None
     """Weak, because the hold keeps its permit alive."""
     _outer: OuterCall | None = None
-    _is_in_block = False
     _has_no_call = False
     """Whether the slot was given back, or its call was handed on."""
     _is_reconciled = False
@@ -282,7 +281,6 @@ class BasePermit:
         return self._slot.postpone() if self._lease is None and self._end() else lambda: False
 
     def _enter_block(self) -> None:
-        self._is_in_block = True
         if self._outer is not None:
             self._outer.enter()
 

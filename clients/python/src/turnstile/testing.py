@@ -33,6 +33,7 @@ from ._fakes.nesting import FakeNesting
 from ._fakes.tasks import WaitingTasks, timed_out
 from ._fakes.tickets import FakeTickets
 from ._holds.lease import Lease
+from ._jobs.job import scoped
 from ._penalty import Penalty
 from ._sessions.nested_lookups import FIRST_PAUSE_SECONDS
 from ._wire.messages import Grant, describe_blocker
@@ -322,7 +323,7 @@ class FakeTurnstile(BlockingThrottling):
         whole_connection: bool = False,
     ) -> None:
         """Lets no call of the scope or connection start until the clock has advanced this far."""
-        penalty = Penalty.of(connection, seconds, scope, whole_connection)
+        penalty = Penalty.of(scoped(connection), seconds, scope, whole_connection)
         with self._lock:
             self._check_reachable()
             state = self._state_of(penalty.connection, penalty.scope)

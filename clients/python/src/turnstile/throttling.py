@@ -13,7 +13,8 @@ from typing import Any, Literal, TypeVar, cast
 
 from . import _check, _lazy
 from ._holds.lease import Lease, from_text
-from ._jobs.job import adopt, current_job, scoped
+from ._jobs.job import current_job, scoped
+from ._process import SessionHandle
 from ._wire.pending import PendingAcquire
 from .connection import Connection, ConnectionLike, ScopeLike
 from .errors import NotNow, Unavailable
@@ -150,11 +151,13 @@ class BlockingThrottling(ABC):
             request_id=request_id,
             defer_after=defer_after,
             ticket=ticket,
-            has_own_bound=max_wait is not None or defer_after is not None,
         )
-        job = current_job()
-        slot = self._acquire(create()) if job is None else job.acquire(create, self._acquire)
-        return adopt(Permit(slot, connection))
+        return self._acquire_permit(connection, create)
+
+    def _acquire_permit(self, connection: Connection, create: partial[PendingAcquire]) -> Permit:
+        if (job := current_job()) is not None:
+            return Permit(job.acquire(create, self._acquire, _handle_of(self)), connection)
+        return Permit(self._acquire(create()), connection)
 
     def try_acquire(
         self,
@@ -188,10 +191,8 @@ class BlockingThrottling(ABC):
             output_tokens=output_tokens,
             request_id=request_id,
         )
-        job = current_job()
         try:
-            slot = self._acquire(create()) if job is None else job.acquire(create, self._acquire)
-            return adopt(Permit(slot, connection))
+            return self._acquire_permit(connection, create)
         except NotNow:
             return None
 
@@ -407,17 +408,15 @@ class AsyncThrottling(ABC):
             request_id=request_id,
             defer_after=defer_after,
             ticket=ticket,
-            has_own_bound=max_wait is not None or defer_after is not None,
         )
         return Acquiring(self._acquire_permit(connection, create))
 
     async def _acquire_permit(
         self, connection: Connection, create: partial[PendingAcquire]
     ) -> AsyncPermit:
-        job = current_job()
-        if job is not None:
-            slot = await job.acquire_async(create, self._acquire)
-            return adopt(AsyncPermit(slot, connection))
+        if (job := current_job()) is not None:
+            slot = await job.acquire_async(create, self._acquire, _handle_of(self))
+            return AsyncPermit(slot, connection)
         pending = create()
         # Its arguments would be a tenth of the memory of a waiting call.
         del create
@@ -451,12 +450,8 @@ class AsyncThrottling(ABC):
             output_tokens=output_tokens,
             request_id=request_id,
         )
-        job = current_job()
         try:
-            if job is not None:
-                slot = await job.acquire_async(create, self._acquire)
-                return adopt(AsyncPermit(slot, connection))
-            return AsyncPermit(await self._acquire(create()), connection)
+            return await self._acquire_permit(connection, create)
         except NotNow:
             return None
 
@@ -570,6 +565,11 @@ class AsyncThrottling(ABC):
         async with permit:
             with calling_async(permit, fn):
                 return await _await_result(fn(), permit)
+
+
+def _handle_of(client: BlockingThrottling | AsyncThrottling) -> SessionHandle | None:
+    """The sessions of a client. A fake has none."""
+    return getattr(client, "_handle", None)
 
 
 async def _await_result(returned: Awaitable[T] | T, permit: object) -> T:

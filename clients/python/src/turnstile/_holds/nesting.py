@@ -105,7 +105,7 @@ class InnerCall:
     def of(cls, pending: PendingAcquire, cluster: Hashable, *, blocks: bool) -> InnerCall | None:
         """The inner call for a request of the caller, or ``None`` if it can't be one."""
         chain = _chain.get()
-        if not (chain or (blocks and _of_threads)) or pending.is_try or pending.has_own_bound:
+        if not (chain or (blocks and _of_threads)) or pending.is_try or pending.is_bounded:
             return None
         key = (cluster, pending.connection.platform, pending.connection.connection)
         outers = [outer for outer in chain if outer.key == key and outer.is_open]

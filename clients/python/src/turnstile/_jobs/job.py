@@ -1,91 +1,66 @@
-"""The context in which an integration runs a job.
+"""One run of a job's code. :mod:`turnstile._jobs.door` decides when that code begins.
 
-:mod:`turnstile._jobs` has the overview and the terms. An integration overrides
-:meth:`Job.defer_after` and :meth:`Job.waiting`, and then runs user code as follows:
-
-```text
-error = None
-try:
-    with job.running():
-        job.poll_before_run()
-        result = function()
-except Exception as raised:
-    error = raised
-if (deferral := job.reason_to_rerun(error)) is not None:
-    # Run the job again after job.delay_of(deferral), with the result of job.hand_back.
-```
-
-Promises: an interruption that Turnstile imposes stays recorded, even if user code catches the
-error.
+Promises: a job's calls are plain requests with the job's defaults. They fail only as they would
+outside a job, or with the job system's own cancellation.
 """
 
 from __future__ import annotations
 
-import asyncio
-import math
-import time
 import weakref
 from collections.abc import Awaitable, Callable, Iterator, Sequence
-from contextlib import AbstractContextManager, contextmanager, nullcontext
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 from contextvars import ContextVar
+from dataclasses import dataclass, replace
 from functools import partial
-from typing import TypeVar
+from typing import NamedTuple
 
-from .._base.time import monotonic
+from .._base import time
 from .._check import MAX_LABEL_BYTES
+from .._process import SessionHandle
 from .._wire.pending import PendingAcquire
 from ..connection import Connection, ConnectionLike, ScopeLike
 from ..errors import Deferred
-from ..permit import BasePermit, Slot
-from .call import JobCall, key_of
-from .deferrals import ECHO_SECONDS, Deferral, Deferrals, latest, related
-from .handover import Handover
-from .lanes import LaneKey, LaneMember
-from .poll import Poll, send_poll, send_poll_async
+from ..permit import Slot
+from .handover import Handover, key_of
 from .scoping import JobScoping, combine
-from .wait import TOLERANCE_SECONDS, Seat, Wait, run, run_async
-from .worker_lanes import Membership, WorkerLanes
+from .turn import is_bad_ticket
 
-P = TypeVar("P", bound=BasePermit)
+_EARLY_SECONDS = 1.0
+"""A deferred job returns this much before its turn, and waits the rest in the queue."""
+
+_MAX_CAUSES = 8
+"""Bounds the search in a chain of causes, which may be a cycle."""
 
 _current: ContextVar[Job | None] = ContextVar("turnstile_job", default=None)
 
+_due_times: weakref.WeakKeyDictionary[Deferred, float] = weakref.WeakKeyDictionary()
+"""When each deferred call is due. Global, because jobs can share a future, as for a token."""
+
+
+class Absence(NamedTuple):
+    """A job goes back to its job system, with the ``to_json()`` of its handover."""
+
+    seconds: float
+    deferral: Deferred | None = None
+    """The error of a call with its own ``defer_after``. ``None`` if the code has not begun."""
+
+
+@dataclass(slots=True, eq=False)
+class Call:
+    """A request of a job's code."""
+
+    pending: PendingAcquire
+    client: SessionHandle | None
+    """``None`` for a fake."""
+    has_own_niceness: bool
+    slot: Slot | None = None
+    cancellation: BaseException | None = None
+
 
 def current_job() -> Job | None:
-    """Returns the caller's job. Background work that outlives a run has no job, except for a short
-    time after the job was handed back.
-    """
+    """Returns the caller's job. Background work that outlives a run has none."""
     job = _current.get()
-    return job if job is not None and (job.is_running or job.refuses_calls()) else None
-
-
-def dismiss_deferral(error: BaseException) -> bool:
-    """Lets the running job complete although one of its calls was deferred.
-
-    A job runs again after a deferral even if its code catches the error, because it has skipped a
-    call. Dismiss the deferral if the job can do without that call. This is not needed for a call
-    with its own ``max_wait`` or ``defer_after``. Each deferred call must be dismissed.
-
-    :param error: the error of the call, or an error that it has caused.
-    :returns: whether a deferral was dismissed; ``False`` for other errors, and outside a job.
-    """
-    job = current_job()
-    return job is not None and isinstance(error, BaseException) and job.deferrals.dismiss(error)
-
-
-def adopt(permit: P) -> P:
-    """Ends the permit's hold when the running job ends, unless the hold has ended before."""
-    if permit._lease is not None and (job := current_job()) is not None:
-        job._holders[id(permit)] = permit
-    return permit
-
-
-def niceness_for(connection: Connection, niceness: int | None) -> int | None:
-    """Returns the call's niceness, or else the running job's unless the connection has a niceness.
-    A connection's niceness of 0 counts as unset, because 0 is the default.
-    """
-    job = current_job()
-    return niceness if job is None else job.niceness_for(connection, niceness)
+    return job if job is not None and job.is_running else None
 
 
 def scoped(
@@ -123,96 +98,23 @@ class Job:
         self,
         niceness: int | None = None,
         stored: object = None,
-        worker_lanes: WorkerLanes | None = None,
+        *,
+        scoping: JobScoping | None = None,
+        label: str | None = None,
     ) -> None:
-        """``stored`` is the result of :meth:`hand_back` in the previous run. All jobs of a worker
-        share ``worker_lanes``.
-        """
+        """``stored`` is the handover of the previous run, as JSON."""
         self.niceness = niceness
         """The default for requests where neither the call nor the connection sets a niceness."""
-        self.scoping: JobScoping | None = None
+        self.scoping = scoping
         """The default tenant of requests, and the scopes to append to each request's scopes."""
-        self.label: str | None = None
-        """The label of requests that have none: see :func:`to_label`."""
+        self.label = None if label is None else to_label(label)
+        """The label of requests that have none."""
         self.handover = Handover(stored)
-        self.can_run_again = True
-        """If false, deferrals are neither recorded nor echoed, and act as ordinary errors."""
-        self.interruption: BaseException | None = None
-        """The first error other than a deferral by which the integration has ended a request."""
+        self.wait_listeners: list[Callable[[Call], AbstractContextManager[object]]] = []
+        """Each surrounds the wait of each call, in the caller's thread or task. A try has none."""
         self.is_running = False
-        self.worker_lanes = worker_lanes or WorkerLanes()
-        self.seat: Seat | None = None
-        """The admission permit for the first call. Set only if the worker lends worker slots."""
-        self.keeps_arrival_order = False
-        """Whether later calls queue by arrival, instead of going ahead of other jobs'
-        first calls.
-        """
-        self.defers_eagerly = False
-        """Whether the user accepts repeated and reordered calls, to free worker slots."""
-        self.brief_wait_seconds = math.inf
-        """A call waits longer than this time only to avoid a deferral. The deferral would have come
-        before any longer timeout, so such a timeout is suspended, and a cancellation during the
-        extended wait defers the job.
-        """
-        self.calls = 0
-        """The number of requests granted in this run."""
-        self._members: dict[LaneKey, LaneMember] = {}
-        self.deferrals = Deferrals()
-        self._waiting: set[Wait] = set()
-        self._refusal: BaseException | None = None
-        self._handed_back_at = -math.inf
-        self._holders: weakref.WeakValueDictionary[int, BasePermit] = weakref.WeakValueDictionary()
-
-    @property
-    def tickets(self) -> dict[str, str]:
-        """The newest ticket of each connection."""
-        return self.handover.tickets
-
-    @property
-    def is_interrupted(self) -> bool:
-        """Whether an imposed deferral or another interruption is on record."""
-        return self.interruption is not None or bool(self.deferrals.imposed)
-
-    def niceness_for(self, connection: Connection, niceness: int | None) -> int | None:
-        """See :func:`niceness_for`."""
-        return niceness if niceness is not None or connection.niceness else self.niceness
-
-    def capacity_lock(self) -> AbstractContextManager[object]:
-        """Returns the lock to hold around :meth:`defer_after` and :meth:`on_wait`, so that two jobs
-        never both take the worker's last waiting capacity.
-        """
-        return self.worker_lanes.lock()
-
-    def defer_after(self, member: LaneMember) -> float | None:
-        """Returns the patience of a request sent now, in seconds. ``None`` means unbounded."""
-        return None
-
-    def forces_deferral(self, member: LaneMember) -> bool:
-        """Whether a call must be deferred even if the limit has capacity."""
-        return False
-
-    def overtakes_backlog(self, member: LaneMember) -> bool:
-        """Whether even a first call goes before the first calls of other jobs."""
-        return False
-
-    def admit(self, member: LaneMember) -> str | None:
-        """Called before a first call. If the job must not begin now, returns the id of the lane in
-        which the job queues instead.
-        """
-        return None
-
-    def has_open_call(self) -> bool:
-        """Whether the job has a call that is neither granted nor deferred yet."""
-        return any(not wait.is_deferred for wait in self._waiting.copy())
-
-    def on_wait(self, member: LaneMember) -> None:
-        """Called before sending a request with a patience other than 0."""
-
-    def waiting(self, wait: Wait) -> AbstractContextManager[object]:
-        """Surrounds the wait of each request, in the caller's thread or task. The context exits
-        before the caller gets the slot. If the exit raises an error, the slot is given back.
-        """
-        return nullcontext()
+        self.is_cancelled = False
+        self._calls: set[Call] = set()
 
     @contextmanager
     def running(self) -> Iterator[None]:
@@ -224,192 +126,128 @@ class Job:
         finally:
             self.is_running = False
             _current.reset(token)
-            for member in tuple(self._members.values()):
-                self.worker_lanes.leave(member)
-            self._end_holds()
 
-    def _end_holds(self) -> None:
-        # Garbage collection is not enough: frameworks keep the tracebacks of failed jobs, whose
-        # frames refer to the permits.
-        for reference in self._holders.valuerefs():
-            permit = reference()
-            # A call that outlives the job ends its hold itself.
-            if permit is not None and not (permit._is_in_block or permit._is_whole_call):
-                permit.done()
-
-    def deferral_of(self, error: BaseException | None) -> Deferral | None:
-        """The deferral that made the job raise ``error``, or ``None`` if the job has failed.
-
-        Causes count too, because the clients of platforms wrap the errors of their transport. So
-        does a group of exceptions that are all deferrals.
+    def cancel(self, error: BaseException) -> None:
+        """Makes the waiting calls raise ``error``, and lets a job at the door begin. Later calls
+        are served, so that the job can clean up. Any thread may call this.
         """
-        return self.deferrals.find(error)
+        self.is_cancelled = True
+        for call in self._calls.copy():
+            call.cancellation = error
+            call.pending.answer.cancel()
 
-    def reason_to_rerun(self, error: BaseException | None) -> Deferral | None:
-        """Returns the deferral for which the job must run again, whether imposed or raised by the
-        job. ``error`` is the job's exception, or ``None`` if the job returned.
-        """
-        found = [self.deferral_of(error), *self.deferrals.imposed.copy().values()]
-        return latest(list(filter(None, found)))
+    def with_defaults(self, connection: Connection) -> Connection:
+        """The connection as a call of this job would send it."""
+        label = self.label if connection.label is None else connection.label
+        combined = combine(connection, None, None, None, self.scoping, label)
+        if connection.has_niceness or self.niceness is None:
+            return combined
+        return replace(combined, niceness=self.niceness)
 
-    def keeps_progress(self, error: BaseException | None) -> bool:
-        """Whether progress saved after an interruption is safe to keep.
-
-        The progress is safe if the first interruption ended the job. Otherwise user code has
-        swallowed the interruption, and may have saved progress past a skipped item.
-        """
-        imposed = self.deferrals.imposed.copy().values()
-        first = next((deferral.error for deferral in imposed), self.interruption)
-        return first is None or any(cause is first for cause in related(error))
-
-    def poll_before_run(self) -> None:
-        """Polls before user code runs, and raises a new deferral if the job's turn is still far
-        away. Does nothing if the worker cannot poll, for example without a template for the lane.
-        """
-        if (poll := self._initial_poll()) is not None:
-            self._defer_if_early(poll, send_poll(poll))
-
-    async def poll_before_run_async(self) -> None:
-        """Same as :meth:`poll_before_run`, for asyncio."""
-        if (poll := self._initial_poll()) is not None:
-            self._defer_if_early(poll, await send_poll_async(poll))
-
-    def _initial_poll(self) -> Poll | None:
-        stored = self.handover.poll_target
-        template = stored and self.worker_lanes.template_of(stored.lane)
-        if not stored or not template or not self.can_run_again:
+    def absence_after(self, error: BaseException | None) -> Absence | None:
+        """Returns when to run again, if a call's own ``defer_after`` has caused the error."""
+        if (deferral := _deferral_in(error)) is None:
             return None
-        ticket = self.tickets.get(key_of(template.connection))
-        never_defers = self.defer_after(self.member_of(template.lane.key).member) is None
-        return None if ticket is None or never_defers else Poll(template, stored, ticket)
-
-    def _defer_if_early(self, poll: Poll, error: Deferred | None) -> None:
-        if error is None:
-            return
-        key, stored = key_of(poll.template.connection), poll.target
-        member = self.member_of(poll.template.lane.key).member
-        self.tickets[key] = error.ticket
-        member.is_concurrent |= error._max_concurrent > 0
-        patience = self.defer_after(member) if stored.patience is None else stored.patience
-        if patience is None or error.retry_after <= patience + TOLERANCE_SECONDS:
-            return
-        self.deferrals.note(Deferral.of(error, patience, stored), key)
-        raise error
-
-    def delay_of(self, deferral: Deferral) -> float:
-        """The time from now until the job should run again."""
-        return max(deferral.delay - deferral.age, 0)
-
-    def hand_back(self, deferral: Deferral | None = None) -> dict[str, object]:
-        """Ends this run, and returns the JSON handover to store for the next run.
-
-        Threads and tasks of this run may still be alive. Waiting requests end and new requests
-        fail, because the next run repeats the calls. New requests fail only for ``ECHO_SECONDS``,
-        because a surviving task may also serve other jobs.
-        """
-        self._handed_back_at = monotonic()
-        self.end_waits(asyncio.CancelledError("the job runs again"), is_imposed=False)
-        handover = self.handover
-        handover.next_must_wait |= handover.must_wait and self.calls == 0
-        handover.poll_target = None if deferral is None else deferral.poll_target
-        return handover.to_json()
-
-    def record(self, error: BaseException) -> None:
-        """Records an error of the framework that has ended a wait, such as a time limit."""
-        if self.interruption is None:
-            self.interruption = error
-
-    def interrupt(self, error: BaseException) -> None:
-        """Makes waiting requests leave the queue and raise ``error``, and later requests too. Any
-        thread may call this. Only the first error counts.
-        """
-        if self._refusal is None:
-            self._refusal = error
-        self.end_waits(self._refusal)
-
-    def end_waits(self, error: BaseException, *, is_imposed: bool = True) -> None:
-        """Same as :meth:`interrupt`, but later requests are served. With ``is_imposed``, the error
-        is recorded if any call was waiting.
-        """
-        for wait in self._waiting.copy():
-            if is_imposed:
-                self.record(error)
-            wait.interrupt(error)
-
-    def resend(self) -> None:
-        """Resends the waiting requests, because the job's patience has changed. Thread-safe."""
-        for wait in self._waiting.copy():
-            wait.resend()
+        return Absence(max(_due_times[deferral] - time.monotonic(), 0), deferral)
 
     def acquire(
-        self, create: partial[PendingAcquire], acquire: Callable[[PendingAcquire], Slot]
+        self,
+        create: partial[PendingAcquire],
+        acquire: Callable[[PendingAcquire], Slot],
+        client: SessionHandle | None,
     ) -> Slot:
         """Waits for a slot by ``acquire``, the method of a client. ``create`` is
         :meth:`PendingAcquire.of` with the caller's arguments, its options as keywords.
         """
         while True:
-            call = JobCall(self, create, acquire)
-            if (error := call.refusal()) is not None:
-                # A loop of retries must let other threads run.
-                time.sleep(0)
-                raise error
-            if (poll := call.check_admission()) is not None:
-                call.defer(poll, send_poll(poll))
-            with call.sending() as wait:
-                call.slot = run(wait.steps(), acquire) if wait else acquire(call.pending)
+            with self._calling(create, client) as call:
+                call.slot = acquire(call.pending)
             if call.slot is not None:
                 return call.slot
 
     async def acquire_async(
-        self, create: partial[PendingAcquire], acquire: Callable[[PendingAcquire], Awaitable[Slot]]
+        self,
+        create: partial[PendingAcquire],
+        acquire: Callable[[PendingAcquire], Awaitable[Slot]],
+        client: SessionHandle | None,
     ) -> Slot:
         """Same as :meth:`acquire`, for asyncio."""
         while True:
-            call = JobCall(self, create, acquire)
-            if (error := call.refusal()) is not None:
-                await asyncio.sleep(0)
-                raise error
-            if (poll := call.check_admission()) is not None:
-                call.defer(poll, await send_poll_async(poll))
-            with call.sending() as wait:
-                answer = run_async(wait.steps(), acquire) if wait else acquire(call.pending)
-                call.slot = await answer
+            with self._calling(create, client) as call:
+                call.slot = await acquire(call.pending)
             if call.slot is not None:
                 return call.slot
 
-    def refuses_calls(self) -> bool:
-        """Whether the job was handed back within the last ``ECHO_SECONDS``."""
-        return monotonic() - self._handed_back_at < ECHO_SECONDS
-
-    def member_of(self, key: LaneKey) -> Membership:
-        """Returns the run's membership in a lane, and joins the lane on first use."""
-        if not self.is_running:
-            # Code that outlives the job gets separate lanes, and so uses no waiting capacity.
-            separate = WorkerLanes()
-            return Membership(separate, separate.join(key))
-        with self.worker_lanes.lock():
-            member = self._members.get(key) or self._members.setdefault(
-                key, self.worker_lanes.join(key)
-            )
-        return Membership(self.worker_lanes, member)
+    @contextmanager
+    def _calling(
+        self, create: partial[PendingAcquire], client: SessionHandle | None
+    ) -> Iterator[Call]:
+        """The ``with`` block must set the call's slot. If a node refuses the job's stored ticket,
+        the ticket is dropped and the error is suppressed, so that the caller can try again.
+        """
+        pending, key, handover = create(), key_of(create.args[0]), self.handover
+        has_niceness = create.keywords["niceness"] is not None or pending.connection.has_niceness
+        if not has_niceness and self.niceness is not None:
+            pending.message.niceness = self.niceness
+        stored = None if pending.is_try or pending.message.ticket else handover.tickets.get(key)
+        if stored is not None:
+            pending.message.ticket = stored
+        chosen_id = pending.request_id if pending.has_chosen_id else None
+        if chosen_id is not None:
+            pending.request_id = handover.id_to_send(key, chosen_id)
+        call = Call(pending, client, has_niceness)
+        try:
+            with self._waiting(call):
+                yield call
+        except Deferred as error:
+            # The job must not return so early that the call is deferred again.
+            early = min(_EARLY_SECONDS, (pending.defer_after_seconds or 0) / 2)
+            _due_times[error] = time.monotonic() + error.retry_after - early
+            handover.tickets[key] = error.ticket
+            raise
+        except BaseException as error:
+            if call.slot is not None:
+                call.slot.give_back()
+            if call.cancellation is not None:
+                raise call.cancellation from None
+            if stored is None or not is_bad_ticket(error):
+                raise
+            handover.tickets.pop(key, None)
+        if chosen_id is not None and call.slot is not None:
+            handover.note_grant(key, chosen_id)
+            call.slot.request_id = chosen_id
 
     @contextmanager
-    def interruptible(self, wait: Wait) -> Iterator[None]:
-        """Registers a wait with the worker's lanes, and lets :meth:`interrupt` end the wait."""
-        # Added before the check, so that a concurrent interruption is not missed.
-        self._waiting.add(wait)
-        wait.worker_lanes.begin_wait(wait.member)
-        try:
-            if self._refusal is not None:
-                self.record(self._refusal)
-                raise self._refusal
+    def _waiting(self, call: Call) -> Iterator[None]:
+        with ExitStack() as stack:
+            if not call.pending.is_try:
+                self._calls.add(call)
+                stack.callback(self._calls.discard, call)
+                for listener in self.wait_listeners:
+                    stack.enter_context(listener(call))
             yield
-            if wait.interruption is not None:
-                raise wait.interruption from None
-            # Count the grant before closing the call, so that a parallel call always sees either an
-            # open call or a begun job.
-            with wait.worker_lanes.lock():
-                self.calls += 1
-        finally:
-            wait.worker_lanes.end_wait(wait.member)
-            self._waiting.discard(wait)
+
+
+def _deferral_in(error: BaseException | None) -> Deferred | None:
+    """Causes count too, because the clients of platforms wrap the errors of their transport. So
+    does a group of exceptions that are all deferrals.
+    """
+    for _ in range(_MAX_CAUSES):
+        if error is None:
+            break
+        if isinstance(error, Deferred) and error in _due_times:
+            return error
+        members = _members_of(error)
+        found = [deferral for deferral in map(_deferral_in, members) if deferral is not None]
+        if members and len(found) == len(members):
+            # A job that returned before the last turn would be deferred again.
+            return max(found, key=_due_times.__getitem__)
+        error = error.__cause__
+    return None
+
+
+def _members_of(error: BaseException) -> tuple[BaseException, ...]:
+    # Python 3.10 has no class for groups.
+    members = getattr(error, "exceptions", None)
+    is_group = isinstance(members, tuple) and all(isinstance(it, BaseException) for it in members)
+    return members if is_group and members else ()

@@ -73,4 +73,5 @@ def combine(
         fairness_key=key,
         fairness_weight=weight,
         label=label,
+        has_niceness=connection.has_niceness,
     )

@@ -225,9 +225,8 @@ class Admission:
         if (group := self._groups.get(group_key)) is None:
             group = self._groups[group_key] = LaneGroup(group_key)
         scopes = tuple(scope.name for scope in connection.scopes) if connection.scopes else ()
-        is_bounded = pending.max_wait_seconds is not None or pending.defer_after_seconds is not None
         # A ticket has an earlier queue position, and only a node knows what blocks an inner call.
-        kind = pending.is_try, is_bounded, bool(message.ticket), pending.is_inner
+        kind = pending.is_try, pending.is_bounded, bool(message.ticket), pending.is_inner
         niceness = message.niceness
         key = niceness, connection.fairness_key, scopes, message.job_call, kind
         if (lane := group.lanes.get(key)) is None:

@@ -19,7 +19,7 @@ from google.protobuf.message import DecodeError
 from .._base import time
 from .._holds.deadlocks import Account, Deadlocks
 from .._holds.nesting import InnerCall
-from .._wire.pending import PendingAcquire, UnaryCall
+from .._wire.pending import UnaryCall
 from ..v1 import throttle_pb2 as v1
 from .causes import MAX_IN_FLIGHT, explain_call
 
@@ -45,27 +45,21 @@ class NestedLookups:
     def __init__(self, call: Callable[[UnaryCall], None]) -> None:
         self._call = call
         self._deadlocks = Deadlocks()
-        self._inner_calls: dict[PendingAcquire, InnerCall] = {}
+        self._inner_calls: set[InnerCall] = set()
         self._schedules: dict[Account, _Schedule] = {}
         self._check_at = math.inf
         self._in_flight = 0
 
     def add(self, inner: InnerCall) -> None:
         """Watches a call until :meth:`remove`."""
-        self._inner_calls[inner.pending] = inner
+        self._inner_calls.add(inner)
         self._check_soon(self._deadlocks.add(inner))
 
     def remove(self, inner: InnerCall) -> None:
         """Reverses :meth:`add`, if an interrupt has not kept the caller from that."""
-        if self._inner_calls.pop(inner.pending, None) is not None:
+        if inner in self._inner_calls:
+            self._inner_calls.remove(inner)
             self._deadlocks.remove(inner)
-
-    def on_refusal(self, pending: PendingAcquire, blocker: v1.Blocker) -> None:
-        """Checks a call that its job is about to defer, because each run would end the same way."""
-        if (inner := self._inner_calls.get(pending)) is not None:
-            account = Account(inner.key, blocker.scope or None)
-            while not pending.answer.done() and self._deadlocks.resolve(account, blocker):
-                pass
 
     def poll(self, now: float, is_open: bool) -> float:
         """Makes the calls that are due. Returns when to call again."""

@@ -81,8 +81,6 @@ class SessionProtocol:
     """All pending requests, and the session with a node while one is connected."""
 
     def __init__(self, nodes: int) -> None:
-        self.on_refusal: Callable[[PendingAcquire, v1.Blocker], None] = lambda *_: None
-        """Called before a request learns that it gets no slot. It may set another error."""
         self.on_stale_grant: Callable[[Grant], None] = lambda _: None
         """Called when a request is sent again because its grant is too old."""
         self.listeners = Listeners()
@@ -653,7 +651,6 @@ class SessionProtocol:
         error = to_not_now(throttled)
         if not self._parks_again(pending, error.retry_after):
             self._remove(pending)
-            self.on_refusal(pending, throttled.blocked_by)
             pending.fail(error)
 
     def _parks_again(self, pending: PendingAcquire, retry_after: float) -> bool:

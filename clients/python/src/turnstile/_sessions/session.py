@@ -96,7 +96,6 @@ class Session:
         self._barriers = WriteBarriers(self._holds.calls)
         self._causes = CauseLookups(self._protocol.call)
         self._nested = NestedLookups(self._protocol.call)
-        self._protocol.on_refusal = self._nested.on_refusal
         self._protocol.on_stale_grant = self._holds.calls.end_unused
         self._protocol.listeners.on_return = partial(self._post, lambda: None)
         self._interrupts = InterruptWatch(self._protocol.acquire, self._protocol.cancel)

@@ -76,7 +76,7 @@ class WaitSpan:
 def begin_wait(pending: PendingAcquire) -> WaitSpan | None:
     """Starts a child of the current span. Returns ``None`` if nothing is recorded."""
     api = sys.modules.get("opentelemetry.trace")
-    if api is None or pending.message.job_call == v1.JOB_CALL_LOOK:
+    if api is None:
         return None
     try:
         tracer = _tracer(api)

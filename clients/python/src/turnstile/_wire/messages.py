@@ -148,8 +148,6 @@ class Grant:
     """How long the report of the start may wait for the call to return; 0 if it must not wait."""
     lease_nanos: int = 0
     """The lease of its hold, which begins at ``granted_at``; 0 if it has no hold."""
-    ticket: str = ""
-    """Set for the first call of a job: the ticket for its later ones."""
     wants_readings: bool = False
     """Whether a limit follows its platform, so that the response must be reported."""
 
@@ -180,7 +178,6 @@ class Grant:
                 _duration_nanos(message.report_within) if message.HasField("report_within") else 0
             ),
             lease_nanos=_duration_nanos(grant.lease) if grant.HasField("lease") else 0,
-            ticket=message.ticket,
             wants_readings=grant.wants_readings,
         )
 
@@ -261,9 +258,6 @@ def to_not_now(throttled: v1.Throttled) -> errors.NotNow:
     blocked_by, scope = describe_blocker(throttled.blocked_by), throttled.blocked_by.scope or None
     if throttled.ticket:
         deferred = errors.Deferred(retry_after, blocked_by, throttled.ticket, scope)
-        limit = throttled.blocked_by.limit
-        deferred._max_concurrent = limit.max_concurrent
-        deferred._reserved_up_to = limit.headroom.up_to_niceness if limit.headroom.reserve else None
         if throttled.HasField("look_after"):
             deferred.look_after = _duration_nanos(throttled.look_after) / NANOS
         return deferred

@@ -111,8 +111,6 @@ class PendingAcquire:
     timeout_seconds: float | None
     max_wait_seconds: float | None
     defer_after_seconds: float | None = None
-    has_own_bound: bool = False
-    """Whether the caller, and not its job, has set ``max_wait`` or ``defer_after``."""
     supersedes: bool = True
     """Whether it may take the place of a waiting request of its session with the same id."""
     began_at: int = field(default_factory=time.monotonic_ns)
@@ -161,7 +159,6 @@ class PendingAcquire:
         request_id: object = None,
         defer_after: float | None = None,
         ticket: str | None = None,
-        has_own_bound: bool = False,
     ) -> PendingAcquire:
         """Checks the arguments of a caller.
 
@@ -202,7 +199,6 @@ class PendingAcquire:
                 "max_wait", max_wait, 0, _check.MAX_WAIT_SECONDS
             ),
             defer_after_seconds=defer_after,
-            has_own_bound=has_own_bound,
         )
 
     @property
@@ -224,14 +220,14 @@ class PendingAcquire:
         return bool(self.connection.scopes or self.connection.fairness_key)
 
     @property
+    def is_bounded(self) -> bool:
+        """Whether it has ``max_wait`` or ``defer_after``."""
+        return self.max_wait_seconds is not None or self.defer_after_seconds is not None
+
+    @property
     def can_expire(self) -> bool:
         """Whether anything bounds its wait."""
-        return (
-            self.is_try
-            or self.timeout_seconds is not None
-            or self.max_wait_seconds is not None
-            or self.defer_after_seconds is not None
-        )
+        return self.is_try or self.timeout_seconds is not None or self.is_bounded
 
     def share_message(self) -> None:
         """Uses one message for all equal requests of a backlog, because each takes 1.5 KB."""

@@ -25,6 +25,7 @@ from ..connection import Connection, ConnectionLike
 from ..errors import (
     BoundReached,
     DeadlineExceeded,
+    Deferred,
     NestedCall,
     NotNow,
     NotOpen,
@@ -326,9 +327,9 @@ class Call(_BaseCall):
             try:
                 with self._waiting(grace=max(delay - spent, 0)) as options:
                     permit = self._client.acquire(self._connection, **options)
-            except (NotNow, BoundReached, Unavailable):
-                # A job may be deferred by these. For other callers they may pass with the delay.
-                if is_due or current_job() is not None:
+            except (NotNow, BoundReached, Unavailable) as error:
+                # These may pass with the delay. But a deferred job spends the delay elsewhere.
+                if is_due or (isinstance(error, Deferred) and current_job() is not None):
                     raise
                 spent += monotonic() - began
                 nap = delay

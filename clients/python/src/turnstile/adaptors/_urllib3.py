@@ -85,7 +85,7 @@ def _sleepless(retry: Retry, pause: Pause, postpone: Callable[[float, float], No
     """A view of ``retry`` that does not sleep for a delay which ``pause`` covers. It calls
     ``postpone`` with the seconds of the delay, and with those of them that are over.
 
-    A job that sleeps keeps its worker, whereas one that waits in the queue can give it up.
+    A job that sleeps keeps its worker, whereas a wait with ``defer_after`` can give it up.
     """
 
     def spend(seconds: float, *, is_date: bool) -> None:
