@@ -9,7 +9,7 @@ use turnstile_engine::base::time::{LedgerTime, Timestamp};
 use turnstile_engine::model::cost::Cost;
 use turnstile_engine::model::grant::{RequestId, Sequence};
 use turnstile_engine::model::rate::{Limits, Niceness, RateLimit};
-use turnstile_engine::model::terms::{JobCall, Terms};
+use turnstile_engine::model::terms::Terms;
 use turnstile_engine::scheduling::throttle::{
     Acquire, Effect, Now, Patience, PromptWorkers, Throttle, ThrottleConfig,
 };
@@ -62,7 +62,7 @@ impl Rig {
             ),
             terms: Terms {
                 retryable: false,
-                job_call: JobCall::None,
+                is_look: false,
                 niceness: Niceness::URGENT,
                 cost: Cost::ONE,
                 limits: self.limits.clone(),

@@ -35,7 +35,7 @@ use turnstile_engine::model::key::ConnectionKey;
 use turnstile_engine::model::pattern::LimitPattern;
 use turnstile_engine::model::rate::{Limits, Niceness, RateLimit};
 use turnstile_engine::model::scope::{Scope, Scoping, Tenant};
-use turnstile_engine::model::terms::{JobCall, Terms};
+use turnstile_engine::model::terms::Terms;
 use turnstile_engine::scheduling::throttle::{Acquire, Now, Patience, Throttle, ThrottleConfig};
 
 /// It is compiled here, because this program is optimised, and its own crate is not.
@@ -139,7 +139,7 @@ fn resume(times: u64) {
         request: RequestId::new(number.into()),
         terms: Terms {
             retryable: true,
-            job_call: JobCall::None,
+            is_look: false,
             niceness: Niceness::URGENT,
             cost: Cost::ONE,
             limits: limits.clone(),

@@ -23,7 +23,7 @@ use turnstile_engine::model::key::ConnectionKey;
 use turnstile_engine::model::rate::{Limits, Niceness, RateLimit};
 use turnstile_engine::model::ring::Ring;
 use turnstile_engine::model::scope::Scoping;
-use turnstile_engine::model::terms::{JobCall, Terms};
+use turnstile_engine::model::terms::Terms;
 use turnstile_engine::scheduling::session::Worker;
 use turnstile_engine::scheduling::shard::{
     Effect, NodeView, ProposalResult, ReplyChannel, Shard, ShardConfig,
@@ -80,7 +80,7 @@ pub(crate) fn request(number: usize, limits: &Limits, scoping: Option<Scoping>) 
         request: RequestId::new(id),
         terms: Terms {
             retryable: false,
-            job_call: JobCall::None,
+            is_look: false,
             niceness: Niceness::URGENT,
             cost: Cost::ONE,
             limits: limits.clone(),

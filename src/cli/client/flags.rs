@@ -12,7 +12,7 @@ use crate::engine::model::grant::{Attempt, RequestId};
 use crate::engine::model::invalid::InvalidInput;
 use crate::engine::model::label::Label;
 use crate::engine::model::rate::Niceness;
-use crate::engine::model::terms::{JobCall, Terms};
+use crate::engine::model::terms::Terms;
 use crate::engine::model::ticket::Ticket;
 use crate::engine::model::warnings;
 use crate::engine::scheduling::acquire_request::{AcquireRequest, WaitBounds};
@@ -107,7 +107,7 @@ impl SlotArgs {
             id: id.unwrap_or_else(RequestId::random),
             terms: Terms {
                 retryable: id.is_some(),
-                job_call: JobCall::None,
+                is_look: false,
                 niceness: Niceness::new(self.niceness),
                 cost: TokenEstimate { tokens: self.tokens, input, output }.cost(self.cost.into()),
                 limits: self.limits.limits()?,

@@ -9,7 +9,7 @@ use crate::engine::model::cost::TokenEstimate;
 use crate::engine::model::grant::{Attempt, RequestId};
 use crate::engine::model::invalid::InvalidInput;
 use crate::engine::model::rate::Niceness;
-use crate::engine::model::terms::{JobCall, Terms};
+use crate::engine::model::terms::Terms;
 use crate::engine::model::ticket::Ticket;
 use crate::engine::scheduling::acquire_request::{AcquireRequest, WaitBounds};
 use crate::engine::scheduling::throttle::Patience;
@@ -254,7 +254,7 @@ impl<'a> Request<'a> {
             id: self.id.unwrap_or_else(RequestId::random),
             terms: Terms {
                 retryable: self.id.is_some(),
-                job_call: JobCall::None,
+                is_look: false,
                 niceness: self.niceness,
                 cost: self.tokens.cost(self.units.into()),
                 limits,

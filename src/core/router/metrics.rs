@@ -6,7 +6,7 @@
 use metrics::{Counter, Histogram};
 
 use super::{RouteError, RoutedGrant};
-use crate::engine::model::rate::Niceness;
+use crate::engine::model::terms::Terms;
 use crate::engine::scheduling::throttle::Refusal;
 use crate::telemetry::{self, ByBand, REQUESTS};
 
@@ -77,15 +77,16 @@ pub(super) struct RequestGuard<'a> {
 }
 
 impl RequestGuard<'_> {
-    /// Counts the result.
-    pub(super) fn finish(mut self, niceness: Niceness, routed: &Result<RoutedGrant, RouteError>) {
+    /// Counts the result. An answered look is no call, and is not counted.
+    pub(super) fn finish(mut self, terms: &Terms, routed: &Result<RoutedGrant, RouteError>) {
         self.has_ended = true;
         let metrics = self.metrics;
         let counter = match routed {
             Ok(routed) => {
-                metrics.time_in_queue.of(niceness).record(routed.waited);
+                metrics.time_in_queue.of(terms.niceness).record(routed.waited);
                 &metrics.granted
             }
+            Err(RouteError::Refused(Refusal::Deferred { .. })) if terms.is_look => return,
             Err(RouteError::Refused(refusal)) => metrics.refusal_counter(refusal),
             Err(RouteError::TooManyKeys { .. } | RouteError::TooManyInFlight { .. }) => {
                 &metrics.refused

@@ -220,7 +220,7 @@ impl Router {
                 }
                 answer => answer,
             };
-            request_guard.finish(request.terms.niceness, &routed);
+            request_guard.finish(&request.terms, &routed);
             routed
         })
     }

@@ -20,7 +20,6 @@ use crate::engine::model::key::ConnectionKey;
 #[cfg(feature = "node")]
 use crate::engine::model::label::Label;
 use crate::engine::model::rate::{Limits, Niceness, RateLimit};
-use crate::engine::model::terms::JobCall;
 use crate::engine::model::ticket::Ticket;
 
 /// An invalid field of a message.
@@ -321,25 +320,17 @@ pub fn parse_label(field: &str, text: &str) -> Result<Option<Label>, BadField> {
     Label::new(text).map_err(|invalid| BadField::new(field, invalid))
 }
 
-/// Parses what a request is to its job.
+/// Parses whether a request is a look. Release 0.5 also marks the calls of jobs, with 1 and 2.
 ///
 /// # Errors
 /// If the number is not known.
-pub(crate) fn parse_job_call(field: &str, number: i32) -> Result<JobCall, BadField> {
-    match v1::JobCall::try_from(number) {
-        Ok(v1::JobCall::Unspecified) => Ok(JobCall::None),
-        Ok(v1::JobCall::First) => Ok(JobCall::First),
-        Ok(v1::JobCall::Later) => Ok(JobCall::Later),
-        Ok(v1::JobCall::Look) => Ok(JobCall::Look),
-        Err(_) => Err(BadField::new(field, format!("is {number}: must be 0 to 3"))),
+pub(crate) fn parse_is_look(field: &str, number: i32) -> Result<bool, BadField> {
+    match number {
+        0..=3 => Ok(number == i32::from(v1::JobCall::Look)),
+        _ => Err(BadField::new(field, format!("is {number}: must be 0 to 3"))),
     }
 }
 
-pub(crate) const fn to_job_call(call: JobCall) -> v1::JobCall {
-    match call {
-        JobCall::None => v1::JobCall::Unspecified,
-        JobCall::First => v1::JobCall::First,
-        JobCall::Later => v1::JobCall::Later,
-        JobCall::Look => v1::JobCall::Look,
-    }
+pub(crate) const fn to_job_call(is_look: bool) -> v1::JobCall {
+    if is_look { v1::JobCall::Look } else { v1::JobCall::Unspecified }
 }

@@ -12,7 +12,7 @@ use super::blocker::{parse_blocker, to_blocker};
 use super::charge::{parse_cost, parse_hold_terms, to_cost, to_hold_terms};
 use super::explanation::{parse_explain_request, parse_explanation};
 use super::fields::{
-    BadField, epoch, parse_call_report, parse_duration, parse_job_call, parse_key, parse_limits,
+    BadField, epoch, parse_call_report, parse_duration, parse_is_look, parse_key, parse_limits,
     parse_optional_duration, parse_request_id, parse_required_duration, parse_ticket,
     request_id_bytes, to_duration, to_job_call, to_key, to_limit, to_limits, to_ticket,
 };
@@ -111,7 +111,7 @@ pub(crate) fn to_acquire(acquire: &RoutedAcquire) -> v1::RoutedAcquire {
         patience,
         defers: matches!(acquire.patience, PatienceLeft::Defer(_)),
         ticket: to_ticket(acquire.ticket.as_deref()),
-        job_call: to_job_call(acquire.terms.job_call).into(),
+        job_call: to_job_call(acquire.terms.is_look).into(),
         worker: acquire.worker.map_or(0, |WorkerId(id)| id.get()),
     }
 }
@@ -194,7 +194,7 @@ fn parse_acquire(message: v1::RoutedAcquire) -> Result<RoutedAcquire, BadField> 
             .map(|attempt| attempt.with_message_number(message.turn)),
         terms: Terms {
             retryable: true,
-            job_call: parse_job_call("job_call", message.job_call)?,
+            is_look: parse_is_look("job_call", message.job_call)?,
             niceness: Niceness::new(message.niceness),
             cost: parse_cost("cost", message.cost)?,
             limits: if issuer.is_some() { limits.issued_by(issuer) } else { limits },

@@ -10,7 +10,7 @@ use std::time::Duration;
 use super::blocker::{parse_optional_blocker, to_blocker};
 use super::cause::{parse_cause, to_advised_cause};
 use super::fields::{
-    BadField, parse_duration, parse_job_call, parse_key, parse_limits, parse_required_duration,
+    BadField, parse_duration, parse_is_look, parse_key, parse_limits, parse_required_duration,
     parse_ticket, to_duration,
 };
 use super::scoping::parse_scoping;
@@ -23,7 +23,6 @@ use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::label::Label;
 use crate::engine::model::rate::{Limits, Niceness, RateLimit};
 use crate::engine::model::scope::{Scope, Scoping};
-use crate::engine::model::terms::JobCall;
 use crate::engine::model::ticket::Ticket;
 use crate::engine::scheduling::acquire_request::WaitBounds;
 use crate::engine::scheduling::throttle::{Explained, Explanation};
@@ -112,7 +111,7 @@ pub struct ParsedAcquire {
     pub tokens: TokenEstimate,
     pub wait_bounds: WaitBounds,
     pub ticket: Option<Box<Ticket>>,
-    pub job_call: JobCall,
+    pub is_look: bool,
     /// Time that the request has already waited at another server.
     pub waited: Duration,
     /// When the call was made, by this node's clock. Only a session can convert that time.
@@ -173,8 +172,7 @@ pub fn parse_try_acquire(
                 .within(field));
         }
     }
-    let others =
-        [("ticket", parsed.ticket.is_some()), ("job_call", parsed.job_call != JobCall::None)];
+    let others = [("ticket", parsed.ticket.is_some()), ("job_call", parsed.is_look)];
     if let Some((name, _)) = others.into_iter().find(|(_, is_set)| *is_set) {
         return Err(BadField::new(name, "is set: a try must not set it").within(field));
     }
@@ -223,7 +221,7 @@ fn parse_acquire_fields(message: v1::Acquire) -> Result<ParsedAcquire, BadField>
         tokens,
         wait_bounds,
         ticket,
-        job_call: parse_job_call("job_call", message.job_call)?,
+        is_look: parse_is_look("job_call", message.job_call)?,
         waited,
         made_at: None,
         attempt,

@@ -12,22 +12,6 @@ use crate::model::scope::{Scope, Scoping};
 /// of the connection may have a bound.
 const UNSTATED_DELIVERY: Duration = Duration::from_secs(4);
 
-/// The role of a request in a job. A job may make many calls.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum JobCall {
-    /// The request belongs to no job.
-    #[default]
-    None,
-    /// The request is the job's first call with these accounts. The owner treats it like any other
-    /// request.
-    First,
-    /// The request's job has begun. With a ticket, the request goes before the requests of jobs
-    /// that have not begun.
-    Later,
-    /// The request only asks when its turn is, and is deferred immediately.
-    Look,
-}
-
 /// The terms of a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Terms {
@@ -35,8 +19,9 @@ pub struct Terms {
     /// grant. The field is in this struct because it fits into the padding beside the niceness,
     /// which saves memory in a long queue.
     pub retryable: bool,
-    /// The role of the request in its job.
-    pub job_call: JobCall,
+    /// Whether the request is a look: a job that has not begun asks when its turn is. A look is
+    /// deferred immediately, and takes no slot.
+    pub is_look: bool,
     /// The priority: 0 is served first.
     pub niceness: Niceness,
     /// What the request takes from each limit. The request is refused if the cost exceeds a whole

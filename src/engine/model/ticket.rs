@@ -71,13 +71,6 @@ impl Ticket {
         }
     }
 
-    /// The same ticket, due this much later.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn postponed(self, time: Duration) -> Self {
-        Self { due: self.due + time, ..self }
-    }
-
     /// For how long the holder may sleep on the estimate `retry_after` that came with this ticket.
     ///
     /// A pause may end, a limit may rise, and calls may use less than they have stated. A holder

@@ -120,7 +120,7 @@ mod tests {
     use crate::model::grant::RequestId;
     use crate::model::key::ConnectionKey;
     use crate::model::rate::{Limits, Niceness, RateLimit};
-    use crate::model::terms::{JobCall, Terms};
+    use crate::model::terms::Terms;
 
     const fn at(millis: u64) -> Timestamp {
         Timestamp::from_nanos(millis * 1_000_000)
@@ -132,7 +132,7 @@ mod tests {
             id: RequestId::new(1),
             terms: Terms {
                 retryable: false,
-                job_call: JobCall::None,
+                is_look: false,
                 niceness: Niceness::URGENT,
                 cost: Cost::ONE,
                 limits: Limits::new([RateLimit::new(1, Duration::from_secs(1)).unwrap()]).unwrap(),

@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::client::AcquireError;
 use crate::engine::model::grant::{Attempt, RequestId};
 use crate::engine::model::invalid::InvalidInput;
-use crate::engine::model::terms::{JobCall, Terms};
+use crate::engine::model::terms::Terms;
 use crate::engine::scheduling::acquire_request::AcquireRequest;
 use crate::engine::scheduling::throttle::Patience;
 use crate::serving::{HeldPermit, Slots, Throttled};
@@ -70,7 +70,7 @@ fn prepare(
         terms: Terms {
             retryable: id.is_some(),
             // A try does not wait, so it neither has a place nor gets one.
-            job_call: if patience == Patience::Never { JobCall::None } else { parsed.job_call },
+            is_look: parsed.is_look && patience != Patience::Never,
             niceness,
             cost: tokens.cost(units.into()),
             limits,

@@ -7,7 +7,6 @@ use std::time::Duration;
 use crate::client::PermitRef;
 use crate::clock::{self, Clock};
 use crate::engine::model::grant::{CallReport, Grant, NodeId, RequestId};
-use crate::engine::model::ticket::Ticket;
 use crate::router::RoutedGrant;
 
 /// A granted slot. Dropping it ends the request, and the slot stays used.
@@ -58,13 +57,6 @@ impl HeldPermit {
     /// A reference to the grant, which outlives the permit.
     pub(crate) fn permit_ref(&self) -> PermitRef {
         PermitRef::of(&self.routed.slot)
-    }
-
-    /// A ticket for the queue position that the request had. The ticket is due now.
-    pub(crate) fn ticket(&self) -> Ticket {
-        let mut ticket = Ticket::of_grant(self.grant()).postponed(self.age());
-        ticket.bind(&self.permit_ref().key);
-        ticket
     }
 
     /// How soon the call must start. `None` if its limits accept any delay.

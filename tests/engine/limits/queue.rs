@@ -8,7 +8,7 @@ use turnstile_engine::base::time::Timestamp;
 use turnstile_engine::model::cost::Cost;
 use turnstile_engine::model::grant::{ArrivalNumber, RequestId, Sequence};
 use turnstile_engine::model::rate::{Limits, Niceness, RateLimit};
-use turnstile_engine::model::terms::{JobCall, Terms};
+use turnstile_engine::model::terms::Terms;
 use turnstile_engine::scheduling::queue::{Patience, Queue, Waiter};
 
 use crate::limits::{QUEUE_CASES, cases};
@@ -140,7 +140,7 @@ fn waiter(entry: Entry, limits: &Limits) -> Waiter<u32> {
         request: RequestId::new(entry.request),
         terms: Terms {
             retryable: false,
-            job_call: JobCall::None,
+            is_look: false,
             niceness: Niceness::new(entry.niceness),
             cost: Cost::of(entry.units),
             limits: limits.clone(),

@@ -20,7 +20,7 @@ use turnstile_engine::model::grant::{
 use turnstile_engine::model::headroom::Headroom;
 use turnstile_engine::model::key::ConnectionKey;
 use turnstile_engine::model::rate::{Niceness, RateLimit};
-use turnstile_engine::model::terms::{JobCall, Terms};
+use turnstile_engine::model::terms::Terms;
 use turnstile_engine::model::ticket::Ticket;
 use turnstile_engine::scheduling::throttle::{
     Acquire, Effect, Now, Patience, PromptWorkers, Refusal, Throttle, ThrottleConfig,
@@ -128,7 +128,7 @@ impl Run {
             request: RequestId::new(number as u128),
             terms: Terms {
                 retryable: false,
-                job_call: JobCall::None,
+                is_look: false,
                 niceness: Niceness::new(job.niceness),
                 cost: Cost::ONE,
                 limits: self.limit.into(),

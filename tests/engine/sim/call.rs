@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use rand::RngExt as _;
 use rand::rngs::StdRng;
-use turnstile_engine::base::time::{LedgerTime, Timestamp};
+use turnstile_engine::base::time::Timestamp;
 use turnstile_engine::model::cost::Cost;
 use turnstile_engine::model::grant::{Attempt, Epoch, RequestId};
 use turnstile_engine::model::rate::Niceness;
-use turnstile_engine::model::terms::{JobCall, Terms};
+use turnstile_engine::model::terms::Terms;
 use turnstile_engine::scheduling::acquire_request::AcquireRequest;
 use turnstile_engine::scheduling::attempts::Attempts;
 use turnstile_engine::scheduling::session::PatienceLeft;
@@ -79,8 +79,6 @@ pub struct Call {
     pub ended: Moment,
     /// When its job was first deferred, if it has a ticket.
     pub deferred_at: Option<Moment>,
-    /// For a later call of a job: when the ledger charged the job's first call.
-    pub job_began: Option<LedgerTime>,
     /// Whether another call continues its job.
     pub has_run_again: bool,
     /// An owner on its node sees by this that the caller is still there.
@@ -150,7 +148,7 @@ impl World {
             id: RequestId::new(self.random.random()),
             terms: Terms {
                 retryable,
-                job_call: if is_job { JobCall::First } else { JobCall::None },
+                is_look: is_job && self.random.random_ratio(1, 4),
                 niceness: Niceness::new(self.random.random_range(0..4)),
                 cost: Cost::of(units).with_tokens(draw_tokens(&mut self.random, described)),
                 limits,
@@ -174,7 +172,6 @@ impl World {
             began: 0,
             ended: 0,
             deferred_at: None,
-            job_began: None,
             has_run_again: false,
             caller: Rc::default(),
             outcomes: Vec::new(),

@@ -44,9 +44,9 @@ pub struct Coverage {
     /// Calls that had their place by a ticket: of the same owner, and of a former one.
     pub by_own_ticket: u64,
     pub by_former_ticket: u64,
-    /// Polls of deferred jobs, and granted calls that followed the first call of their job.
+    /// Polls of deferred jobs, and jobs that have begun after a look.
     pub polls: u64,
-    pub later_calls: u64,
+    pub begun_jobs: u64,
     /// Runs of jobs that were lost to a crash or a timeout.
     pub lost_runs: u64,
     /// Places of unused slots that were ended apart from their slots.
@@ -101,7 +101,7 @@ impl Coverage {
             &mut self.by_own_ticket,
             &mut self.by_former_ticket,
             &mut self.polls,
-            &mut self.later_calls,
+            &mut self.begun_jobs,
             &mut self.lost_runs,
             &mut self.ended_unused,
             &mut self.in_several_scopes,

@@ -10,12 +10,11 @@ use turnstile_engine::accounting::limiter::BudgetReport;
 use turnstile_engine::model::algorithm::Algorithm;
 use turnstile_engine::model::calendar::{Period, TimeZone};
 use turnstile_engine::model::cost::Cost;
-use turnstile_engine::model::grant::{Grant, RequestId};
+use turnstile_engine::model::grant::RequestId;
 use turnstile_engine::model::headroom::Headroom;
 use turnstile_engine::model::key::ConnectionKey;
 use turnstile_engine::model::rate::{Limits, Niceness, RateLimit};
 use turnstile_engine::model::scope::ScopeName;
-use turnstile_engine::model::terms::JobCall;
 use turnstile_engine::model::ticket::Ticket;
 use turnstile_engine::scheduling::session::PatienceLeft;
 use turnstile_engine::scheduling::throttle::Refusal;
@@ -32,6 +31,9 @@ pub const INTERVAL: Moment = 500 * MILLISECOND;
 
 /// A run that has not begun by then was sent to a process that was down.
 const LOST_AFTER: Moment = 5 * SECOND;
+
+/// A job begins if a look finds its turn this near.
+const NEAR: Duration = Duration::from_secs(2);
 
 /// They are less urgent than all other calls, and more than there are places.
 const BLOCKERS: usize = 3;
@@ -90,7 +92,12 @@ impl World {
     pub fn on_deferred(&mut self, call: usize, refusal: &Refusal) {
         let Refusal::Deferred { retry_after, ticket, .. } = refusal else { return };
         let is_first = self.calls[call].deferred_at.is_none();
-        if !(self.calls[call].has_run_again || is_first && self.random.random_ratio(1, 10)) {
+        if self.calls[call].has_run_again || is_first && self.random.random_ratio(1, 10) {
+            return;
+        }
+        if self.calls[call].request.terms.is_look && *retry_after <= NEAR {
+            self.begin_job(call);
+        } else {
             let at = nanos(*retry_after) + self.random.random_range(0..SECOND);
             self.run_again(call, Some(ticket.clone()), at.saturating_sub(SECOND / 2));
         }
@@ -102,30 +109,30 @@ impl World {
         if ticket.is_some() {
             call.deferred_at.get_or_insert(self.now);
             call.request.ticket = ticket;
-            let job_call = &mut call.request.terms.job_call;
-            let polls = *job_call != JobCall::Look && self.random.random_ratio(1, 4);
-            *job_call = if polls { JobCall::Look } else { JobCall::First };
+            let polls = self.random.random_ratio(if call.request.terms.is_look { 3 } else { 1 }, 4);
+            call.request.terms.is_look = polls;
             self.recorder.coverage.polls += u64::from(polls);
         }
         // A job polls before its turn.
-        let polls = call.request.terms.job_call == JobCall::Look;
+        let polls = call.request.terms.is_look;
         self.add_call(call, if polls { after / 2 } else { after });
     }
 
-    /// Lets one job in four follow its first call with a later call, which is never deferred.
-    pub fn continue_job(&mut self, first: usize, grant: &Grant, after: Moment) {
-        let job_call = self.calls[first].request.terms.job_call;
-        assert_ne!(job_call, JobCall::Look, "a poll has taken a slot");
-        self.recorder.coverage.later_calls += u64::from(job_call == JobCall::Later);
-        if job_call == JobCall::First && self.random.random_ratio(1, 4) {
-            let mut call = self.another_call_like(first);
-            call.patience = PatienceLeft::Endless;
-            call.deferred_at = None;
-            call.request.terms.job_call = JobCall::Later;
-            call.job_began = Some(grant.charge.stamp);
-            call.request.ticket = Some(Box::new(Ticket::of_grant(grant)));
-            self.add_call(call, after);
-        }
+    /// The call of a job that has begun is a plain request.
+    fn begin_job(&mut self, look: usize) {
+        self.calls[look].has_run_again = true;
+        self.recorder.coverage.begun_jobs += 1;
+        let call = self.plain_call_like(look);
+        self.add_call(call, 0);
+    }
+
+    fn plain_call_like(&mut self, other: usize) -> Call {
+        let mut call = self.another_call_like(other);
+        call.patience = PatienceLeft::Endless;
+        call.deferred_at = None;
+        call.request.ticket = None;
+        call.request.terms.is_look = false;
+        call
     }
 
     fn another_call_like(&mut self, other: usize) -> Call {
@@ -167,17 +174,11 @@ impl World {
         let job = here().find(|(_, call)| call.is_unfinished_job()).map(|(number, _)| number);
         self.watch_places(blockers.first().copied());
         let Some(job) = job.filter(|_| blockers.len() < BLOCKERS) else { return };
-        let mut call = Call {
-            patience: PatienceLeft::Endless,
-            deferred_at: None,
-            ..self.another_call_like(job)
-        };
+        let mut call = self.plain_call_like(job);
         let terms = &mut call.request.terms;
         terms.niceness = BLOCKING;
         terms.cost = Cost::ONE;
         terms.scoping = None;
-        call.request.ticket = None;
-        terms.job_call = JobCall::None;
         self.add_call(call, 0);
     }
 

@@ -301,7 +301,7 @@ impl World {
         self.recorder.record_start(call, grant, self.now + latency);
         self.begin_hold(number, grant);
         self.call_platform(number, grant, latency);
-        self.continue_job(number, grant, latency);
+        assert!(!self.calls[number].request.terms.is_look, "a look has taken a slot");
         Some(latency)
     }
 }

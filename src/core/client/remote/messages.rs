@@ -200,7 +200,7 @@ pub(super) fn to_acquire(waiting: &WaitingAcquire, now: Timestamp) -> v1::Acquir
         attempt: attempt.map_or(0, Attempt::get),
         defer_after: defer_after.map(|left| to_duration(left.min(MAX_WAIT))),
         ticket: to_ticket(ticket.as_deref()),
-        job_call: to_job_call(waiting.request.terms.job_call).into(),
+        job_call: to_job_call(waiting.request.terms.is_look).into(),
         scopes,
         fairness_key,
         fairness_weight,

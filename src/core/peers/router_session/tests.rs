@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::*;
 use crate::engine::accounting::ledger::AdjustmentOutcome;
 use crate::engine::model::rate::{Limits, RateLimit};
-use crate::engine::model::terms::{JobCall, Terms};
+use crate::engine::model::terms::Terms;
 use crate::engine::scheduling::session::PatienceLeft;
 use crate::owner::Admission;
 use crate::wire::adjustment::to_adjusted;
@@ -25,7 +25,7 @@ fn acquire() -> RoutedAcquire {
         attempt: None,
         terms: Terms {
             retryable: true,
-            job_call: JobCall::None,
+            is_look: false,
             niceness: Niceness::URGENT,
             cost: Cost::ONE,
             limits: Limits::new([limit]).unwrap(),

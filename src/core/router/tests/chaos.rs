@@ -8,7 +8,7 @@ use tokio::task::JoinSet;
 use super::*;
 use crate::engine::accounting::ledger::Adjustment;
 use crate::engine::base::time::LedgerTime;
-use crate::engine::model::terms::{JobCall, Terms};
+use crate::engine::model::terms::Terms;
 
 const WORKERS: u64 = 60;
 const CONNECTIONS: u64 = 4;
@@ -45,7 +45,7 @@ async fn work(
             }),
             terms: Terms {
                 retryable,
-                job_call: JobCall::None,
+                is_look: false,
                 niceness: Niceness::new(random.random_range(0..3)),
                 cost: Cost::of(random.random_range(1..=3)),
                 limits: limits(7, WINDOW),

@@ -23,7 +23,7 @@ use crate::engine::model::cost::Cost;
 use crate::engine::model::grant::{Grant, Incarnation, RequestId, ShardId};
 use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::rate::{Limits, Niceness, RateLimit};
-use crate::engine::model::terms::{JobCall, Terms};
+use crate::engine::model::terms::Terms;
 use crate::engine::scheduling::throttle::{Acquire, Patience, Refusal};
 use crate::owner::{Message, OwnerReply, Owners, ReplySender};
 use crate::stop_reason::StopReason;
@@ -159,7 +159,7 @@ fn request(id: u128, limits: Limits) -> AcquireRequest {
         id: RequestId::new(id),
         terms: Terms {
             retryable: false,
-            job_call: JobCall::None,
+            is_look: false,
             niceness: Niceness::new(0),
             cost: Cost::ONE,
             limits,
@@ -188,7 +188,7 @@ fn send(shard: &ActorRef<Message>, request: &AcquireRequest) -> oneshot::Receive
         request: id,
         terms: Terms {
             retryable,
-            job_call: JobCall::None,
+            is_look: false,
             niceness,
             cost,
             limits,

@@ -3,9 +3,6 @@
 use crate::base::time::LedgerTime;
 use crate::model::grant::ArrivalNumber;
 
-/// The first position after the jobs that have begun. Ledger time needs 146 years to get here.
-const FIRST_NOT_BEGUN: u64 = 1 << 62;
-
 /// The first position that is an owner's own arrival number.
 const FIRST_NUMBERED: u64 = 1 << 63;
 
@@ -29,15 +26,6 @@ impl QueuePosition {
         usize::try_from(rank).unwrap_or(count)
     }
 
-    /// The position of a later call of a job that began at `since`.
-    ///
-    /// The call comes before all jobs that have not begun, even jobs that arrived earlier and were
-    /// away at their turn. Such jobs would otherwise delay a job that has a worker and a timeout.
-    #[must_use]
-    pub fn of_begun_job(since: LedgerTime) -> Self {
-        Self(since.as_nanos().min(FIRST_NOT_BEGUN - 1))
-    }
-
     /// The position of a request with this number, which first arrived at `since`.
     ///
     /// A request with a previous owner's ticket has no number. Such requests arrived before this
@@ -46,7 +34,7 @@ impl QueuePosition {
     #[must_use]
     pub fn of(arrival: ArrivalNumber, since: LedgerTime) -> Self {
         if arrival == ArrivalNumber::NONE {
-            Self(FIRST_NOT_BEGUN | Self::of_begun_job(since).0)
+            Self(since.as_nanos().min(FIRST_NUMBERED - 1))
         } else {
             Self(FIRST_NUMBERED | arrival.get())
         }

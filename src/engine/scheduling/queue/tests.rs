@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::*;
 use crate::model::grant::Sequence;
 use crate::model::rate::{Limits, RateLimit};
-use crate::model::terms::{JobCall, Terms};
+use crate::model::terms::Terms;
 
 fn waiter(request: u128, niceness: u32, sequence: &mut Sequence) -> Waiter<u128> {
     let arrival = sequence.next_arrival();
@@ -14,7 +14,7 @@ fn waiter(request: u128, niceness: u32, sequence: &mut Sequence) -> Waiter<u128>
         request: RequestId::new(request),
         terms: Terms {
             retryable: false,
-            job_call: JobCall::None,
+            is_look: false,
             niceness: Niceness::new(niceness),
             cost: Cost::ONE,
             limits: Limits::new([RateLimit::new(10, Duration::from_secs(1)).unwrap()]).unwrap(),

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::QueuePosition;
 use crate::base::time::{LedgerTime, Timestamp};
 use crate::model::grant::{ArrivalNumber, Attempt, RequestId};
-use crate::model::terms::{JobCall, Terms};
+use crate::model::terms::Terms;
 
 /// How long a request still waits after its `Patience::Defer` time, before the request is deferred.
 /// The request's slot was estimated to come in time, and a charge takes a moment.
@@ -57,12 +57,7 @@ impl<T> Waiter<T> {
     /// The waiter's queue position among the requests of its niceness.
     #[must_use]
     pub fn position(&self) -> QueuePosition {
-        match self.ticket_since() {
-            Some(since) if self.terms.job_call == JobCall::Later => {
-                QueuePosition::of_begun_job(since)
-            }
-            since => QueuePosition::of(self.arrival, since.unwrap_or_default()),
-        }
+        QueuePosition::of(self.arrival, self.ticket_since().unwrap_or_default())
     }
 }
 

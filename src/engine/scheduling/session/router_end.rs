@@ -85,14 +85,13 @@ mod tests {
     use crate::model::cost::Cost;
     use crate::model::rate::{Niceness, RateLimit};
     use crate::model::scope::{Scope, Scoping};
-    use crate::model::terms::JobCall;
 
     fn terms(delivery_millis: u64) -> Terms {
         let limit = RateLimit::new(10, Duration::from_secs(1)).unwrap();
         let limit = limit.with_delivery_bound(Duration::from_millis(delivery_millis)).unwrap();
         Terms {
             retryable: false,
-            job_call: JobCall::None,
+            is_look: false,
             niceness: Niceness::URGENT,
             cost: Cost::ONE,
             limits: limit.into(),

@@ -329,7 +329,7 @@ mod tests {
     use crate::model::cost::Cost;
     use crate::model::grant::{RequestId, Sequence};
     use crate::model::rate::{Limits, Niceness, RateLimit};
-    use crate::model::terms::{JobCall, Terms};
+    use crate::model::terms::Terms;
     use crate::scheduling::throttle::{Acquire, Patience, ThrottleConfig, Workers};
 
     const NOW: Now = Now { local: Timestamp::ZERO, ledger: LedgerTime::ZERO };
@@ -360,7 +360,7 @@ mod tests {
             request: RequestId::new(is_present.into()),
             terms: Terms {
                 retryable: false,
-                job_call: JobCall::None,
+                is_look: false,
                 niceness: Niceness::URGENT,
                 cost: Cost::ONE,
                 limits: Limits::new([RateLimit::new(5, Duration::from_secs(1)).unwrap()]).unwrap(),

@@ -16,7 +16,6 @@ use crate::base::fault::Fault;
 use crate::base::time::{LedgerTime, Timestamp};
 use crate::model::grant::{ArrivalNumber, Grant, Sequence};
 use crate::model::rate::RateLimit;
-use crate::model::terms::JobCall;
 use crate::scheduling::attempts::TRY_TIMEOUT;
 use crate::scheduling::queue::QueuePosition;
 
@@ -78,9 +77,9 @@ impl<T> Admission<'_, T> {
         let arrival = earlier.unwrap_or(requeued_at);
         let inherited = acquire.ticket.as_ref().and_then(|ticket| inherit(ticket, self.sequence));
         let waiter = acquire.into_waiter(arrived_at, arrival, requeued_at, self.sequence);
-        if waiter.terms.job_call == JobCall::Look {
+        if waiter.terms.is_look {
             let deferral = self.waiting.look(now, waiter, inherited, self.supply, self.sequence);
-            return self.effects.extend(deferral);
+            return self.effects.push(deferral);
         }
         self.waiting.admit(now, waiter, self.supply);
     }
@@ -147,7 +146,7 @@ impl<T> Admission<'_, T> {
             return Err(Refusal::QueueFull { max_waiters: config.max_waiters });
         }
         let position = match &acquire.ticket {
-            Some(ticket) => redeem(now, ticket, acquire.terms.job_call, self.sequence)?,
+            Some(ticket) => redeem(now, ticket, self.sequence)?,
             None => earlier.map_or(QueuePosition::LAST, |at| QueuePosition::of(at, now.ledger)),
         };
         // Limits set by an operator replace those that callers state.

@@ -178,7 +178,7 @@ impl<'a, T> Forecast<'a, T> {
         let now = self.now.ledger;
         let input = EstimateInput::new(&waiter.terms, waiter.position());
         let blocking =
-            self.lanes.and_then(|lanes| lanes.blocking_scope(input)).unwrap_or(CONNECTION);
+            self.lanes.and_then(|lanes| lanes.calls().blocking_scope(input)).unwrap_or(CONNECTION);
         let causes = self.stages(input).map(|Stage { account, name, mirror, cost, .. }| {
             let cause = Cause::at(mirror, now, cold_start, input.niceness, cost);
             let scope = name.filter(|_| cause.kind != CauseKind::ColdStart).cloned();

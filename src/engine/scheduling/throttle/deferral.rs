@@ -3,6 +3,7 @@
 //!
 //! Promises: a ticket reserves a queue position, never a slot or a time. A holder that is away is
 //! skipped. Only around the holder's due time is capacity kept for the holder, without a charge.
+//! No capacity is kept for the holder that a look has made.
 
 use std::num::NonZeroU64;
 use std::ops::Range;
@@ -13,7 +14,6 @@ use crate::accounting::ledger::LeaderClock;
 use crate::accounting::limiter::SHORTEST_CONCURRENCY_WAIT;
 use crate::base::time::LedgerTime;
 use crate::model::grant::{ArrivalNumber, Sequence};
-use crate::model::terms::JobCall;
 use crate::model::ticket::{MAX_OVERDUE, Ticket};
 use crate::scheduling::queue::{QueuePosition, Waiter};
 
@@ -51,12 +51,8 @@ impl Span {
 pub(super) fn redeem(
     now: Now,
     ticket: &Ticket,
-    job_call: JobCall,
     sequence: &Sequence,
 ) -> Result<QueuePosition, Refusal> {
-    if job_call == JobCall::Later {
-        return Ok(QueuePosition::of_begun_job(ticket.since));
-    }
     if ticket.due + MAX_OVERDUE < now.ledger
         && !LeaderClock::may_be_of_previous_cluster(ticket.due, now.ledger)
     {

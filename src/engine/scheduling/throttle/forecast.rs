@@ -19,7 +19,7 @@ use crate::model::cost::Cost;
 use crate::model::grant::RequestId;
 use crate::model::rate::{Limits, Niceness, RateLimit};
 use crate::model::scope::{ScopeName, Scoping};
-use crate::model::terms::{JobCall, Terms};
+use crate::model::terms::Terms;
 use crate::scheduling::queue::{Queue, QueuePosition, Waiter, WaitersAhead};
 
 /// When to retry while a connection is paused without an end. The connection may be resumed at any
@@ -52,12 +52,15 @@ pub(super) struct EstimateInput<'a> {
     pub cost: Cost,
     pub limits: &'a Limits,
     pub scoping: Option<&'a Scoping>,
+    /// For a look, the position of its job among the jobs that have not begun. `position` is then
+    /// the position among the calls.
+    pub job: Option<QueuePosition>,
 }
 
 impl<'a> EstimateInput<'a> {
     pub(super) const fn new(terms: &'a Terms, position: QueuePosition) -> Self {
         let Terms { niceness, cost, ref limits, ref scoping, .. } = *terms;
-        Self { niceness, position, cost, limits, scoping: scoping.as_ref() }
+        Self { niceness, position, cost, limits, scoping: scoping.as_ref(), job: None }
     }
 }
 
@@ -134,12 +137,7 @@ impl<'a, T> Forecast<'a, T> {
     /// Whether the requests that wait now leave a slot for this waiter by `latest`.
     pub(super) fn is_expected_by(&self, waiter: &'a Waiter<T>, latest: Timestamp) -> bool {
         let input = EstimateInput::new(&waiter.terms, waiter.position());
-        let job_call = waiter.terms.job_call;
         let Outlook { at, concurrency_slot, .. } = self.outlook(input, Counting::Present, false);
-        // During an endless pause, a deferred job would be due again in a moment. If the job may
-        // wait that long, the job stays in the queue.
-        let is_paused = at == Some(LedgerTime::END) && job_call != JobCall::None;
-        let at = if is_paused { self.outlook(input, Counting::Present, true).at } else { at };
         // The next request for a concurrency slot would be due early. If the request may wait until
         // then, the request stays in the queue.
         let concurrency_slot = concurrency_slot
@@ -164,35 +162,52 @@ impl<'a, T> Forecast<'a, T> {
         Refusal::NotNow { retry_after, blocked_by, scope }
     }
 
-    /// When a waiter is due if it is deferred now, and what blocks the waiter.
-    pub(super) fn due(
+    /// The turn of the job that looks, and what blocks the job.
+    pub(super) fn turn(
         &self,
-        waiter: &'a Waiter<T>,
+        look: &'a Waiter<T>,
         inherited: Option<InheritedTurn>,
     ) -> (Due, Blockage) {
         let now = self.now.ledger;
-        let input = EstimateInput::new(&waiter.terms, waiter.position());
-        let outlook = self.outlook(input, Counting::All, true);
+        let job = look.position();
+        // The job's calls will join the end of the queue, behind those of the jobs that have begun.
+        // But callers that keep the queue filled must not keep the job from beginning for ever.
+        let is_starving = self.lanes.is_some_and(|lanes| lanes.job_sizes().is_start_overdue());
+        let position = if is_starving { job } else { QueuePosition::LAST };
+        let input = EstimateInput { job: Some(job), ..EstimateInput::new(&look.terms, position) };
+        let (mut due, blockage) = self.due(input);
         // Holders that are away are skipped, so they are no reason to leave capacity unused.
-        let has_capacity_now =
-            waiter.terms.job_call == JobCall::Look && self.is_expected_by(waiter, self.now.local);
-        let at = if has_capacity_now {
-            now
-        } else {
-            outlook.expected().unwrap_or(now + RETRY_IF_IMPOSSIBLE)
-        };
+        if self.outlook(input, Counting::Present, false).expected().is_some_and(|at| at <= now) {
+            due.at = self.after_probe(input, now);
+        } else if let Some(lanes) = self.lanes {
+            due.at = lanes.after_previous_job(look, &due);
+        }
+        if let Some(turn) = inherited.filter(|turn| turn.ahead > due.ahead && turn.due > due.at) {
+            due.at = turn.due;
+            due.ahead = turn.ahead;
+        }
+        (due, blockage)
+    }
+
+    /// Postpones `at` while a probe is under way.
+    fn after_probe(&self, input: EstimateInput<'a>, at: LedgerTime) -> LedgerTime {
+        let now = self.now.ledger;
         let is_probing = self.stages(input).any(|stage| stage.mirror.is_probing(now));
-        let at = if is_probing { at.max(now + RETRY_BEHIND_PROBE) } else { at };
-        let inherited = inherited.filter(|turn| turn.ahead > outlook.ahead && turn.due > at);
-        let at = inherited.map_or(at, |turn| turn.due);
-        let ahead = inherited.map_or(outlook.ahead, |turn| turn.ahead);
+        if is_probing { at.max(now + RETRY_BEHIND_PROBE) } else { at }
+    }
+
+    /// When a request is due if it is deferred now, and what blocks the request.
+    pub(super) fn due(&self, input: EstimateInput<'a>) -> (Due, Blockage) {
+        let now = self.now.ledger;
+        let outlook = self.outlook(input, Counting::All, true);
+        let at = self.after_probe(input, outlook.expected().unwrap_or(now + RETRY_IF_IMPOSSIBLE));
         let limits = self.stages(input).flat_map(|stage| stage.mirror.limiter().limits());
         let shortest =
             limits.filter(|limit| !limit.is_concurrent()).map(|limit| limit.window()).min();
         let span_of_calls =
             outlook.concurrency_slot.filter(|slot| slot.at == at).map(|slot| slot.span);
         let span = span_of_calls.unwrap_or(Span(shortest.unwrap_or_default()));
-        let due = Due { at, expected: span.around(at), account: outlook.slowest, ahead };
+        let due = Due { at, span, account: outlook.slowest, ahead: outlook.ahead };
         (due, outlook.stage.blocker(now, input.niceness))
     }
 
@@ -278,17 +293,21 @@ impl<'a, T> Forecast<'a, T> {
             Some(LedgerTime::END) if is_for_ticket => now + RETRY_WHILE_PAUSED,
             until => until.unwrap_or(now),
         };
-        let blocking = self.lanes.and_then(|lanes| lanes.blocking_scope(input));
+        let blocking = self.lanes.and_then(|lanes| lanes.calls().blocking_scope(input));
         let mut all = None::<Outlook<'a>>;
         let mut longest = (None, false, None);
         for stage in self.stages(input) {
-            let requests = self.ahead(stage, input, counting);
+            let mut ahead = self.ahead(stage, input, counting);
+            let mut count = ahead.total().count;
+            if let Some((lanes, position)) = self.lanes.zip(input.job) {
+                let input = EstimateInput { position, ..input };
+                let jobs = lanes.jobs().ahead(stage.account, stage.cost, input, counting);
+                count += jobs.total().count;
+                for (niceness, jobs) in jobs.iter() {
+                    ahead.add(niceness, lanes.job_sizes().calls_of(jobs));
+                }
+            }
             let limiter = stage.mirror.limiter();
-            let count = requests.total().count;
-            let ahead = match self.lanes.filter(|_| counting == Counting::All) {
-                Some(lanes) => lanes.job_sizes().calls_of(&requests),
-                None => requests,
-            };
             let at = self.capacity_at(stage, start, &ahead, input.niceness, counting);
             let concurrency_slot = expected_concurrency_slot(
                 limiter,
@@ -329,8 +348,9 @@ impl<'a, T> Forecast<'a, T> {
 
     fn ahead(&self, stage: Stage<'_>, input: EstimateInput<'_>, counting: Counting) -> Loads {
         let of_queue = || self.counted_ahead.cloned().unwrap_or_else(|| self.ahead_in_queue(input));
-        self.lanes
-            .map_or_else(of_queue, |lanes| lanes.ahead(stage.account, stage.cost, input, counting))
+        self.lanes.map_or_else(of_queue, |lanes| {
+            lanes.calls().ahead(stage.account, stage.cost, input, counting)
+        })
     }
 
     fn ahead_in_queue(&self, input: EstimateInput<'_>) -> Loads {

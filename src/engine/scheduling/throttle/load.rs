@@ -20,14 +20,19 @@ impl Load {
 
     /// The fraction `part / whole` of this load, and at most the whole load.
     pub(super) fn part(self, part: u64, whole: u64) -> Self {
+        self.scaled(part.min(whole), whole)
+    }
+
+    /// This load multiplied by `times / per`.
+    pub(super) fn scaled(self, times: u64, per: u64) -> Self {
         let of = |amount: u64| {
-            let share = u128::from(amount) * u128::from(part.min(whole)) / u128::from(whole.max(1));
-            u64::try_from(share).unwrap_or(amount)
+            let scaled = u128::from(amount) * u128::from(times) / u128::from(per.max(1));
+            u64::try_from(scaled).unwrap_or(u64::MAX)
         };
         let Cost { units, tokens, input_tokens, output_tokens } = self.cost;
         let [units, tokens, input_tokens, output_tokens] =
             [units, tokens, input_tokens, output_tokens].map(of);
-        let count = usize::try_from(of(self.count as u64)).unwrap_or(self.count);
+        let count = usize::try_from(of(self.count as u64)).unwrap_or(usize::MAX);
         Self { count, cost: Cost { units, tokens, input_tokens, output_tokens } }
     }
 }

@@ -371,10 +371,10 @@ impl<T> Throttle<T> {
     /// Applies an adjustment that the ledger committed at `stamp`.
     pub fn adjusted(&mut self, stamp: LedgerTime, outcome: &AdjustmentOutcome) {
         self.supply.adjusted(stamp, outcome);
-        if let AdjustmentOutcome::Reconciled { refunded, .. } = *outcome
+        if let AdjustmentOutcome::Reconciled { refunded, overage, .. } = *outcome
             && let Some(lanes) = self.waiting.lanes_mut()
         {
-            lanes.job_sizes_mut().refunded(refunded);
+            lanes.job_sizes_mut().reconciled(refunded, overage);
         }
     }
 

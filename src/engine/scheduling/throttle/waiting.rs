@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::deferral::{InheritedTurn, TOLERANCE_FOR_HOLDERS};
 use super::forecast::{Blockage, EstimateInput, Forecast};
-use super::lanes::{Lanes, has_capacity};
+use super::lanes::{HolderId, Lanes, has_capacity};
 use super::overtaking::Overtaking;
 use super::supply::SlotSupply;
 use super::workers::{Workers, is_passed_over};
@@ -19,7 +19,7 @@ use crate::base::time::Timestamp;
 use crate::model::grant::{GrantNumber, RequestId, Sequence};
 use crate::model::rate::RateLimit;
 use crate::model::scope::Scoping;
-use crate::model::terms::JobCall;
+use crate::model::ticket::Ticket;
 use crate::scheduling::queue::{MAX_PER_STEP, Queue, QueuePosition, Waiter};
 
 /// The waiting and the deferred requests of one connection.
@@ -207,21 +207,32 @@ impl<T> WaitingRequests<T> {
         }
     }
 
-    /// Defers a request that only asks when its turn is, whether or not the limits have capacity.
+    /// Answers a look with the turn of its job, whether or not the limits have capacity. The job
+    /// begins if the look may wait until that turn.
     pub(super) fn look(
         &mut self,
         now: Now,
-        waiter: Waiter<T>,
+        look: Waiter<T>,
         inherited: Option<InheritedTurn>,
         supply: &mut SlotSupply,
         sequence: &Sequence,
-    ) -> Option<Effect<T>> {
-        let request = waiter.request;
-        self.use_lanes(now, supply);
-        self.queue.insert(waiter);
-        let deferral = self.defer(now, request, inherited, supply, sequence);
+    ) -> Effect<T> {
         self.sync_queue(now);
-        deferral
+        let id = self.use_lanes(now, supply).add_job(now, &look);
+        let (due, blockage) = self.forecast(now, supply).turn(&look, inherited);
+        let retry_after = due.at.saturating_since(now.ledger);
+        let patience = match look.patience {
+            Patience::Defer(at) | Patience::Deadline(at) => at.saturating_since(now.local),
+            Patience::Endless | Patience::MaxWait(_) | Patience::Never => Duration::ZERO,
+        };
+        let lanes = self.use_lanes(now, supply);
+        let ticket = lanes.issue_ticket(now, &look, &due, sequence);
+        if retry_after <= patience {
+            lanes.begin_job(now, id);
+        } else {
+            lanes.hold(HolderId::Job(id), look.position(), due);
+        }
+        deferral(look.reply, retry_after, ticket, blockage)
     }
 
     /// Removes a waiter, and issues its ticket.
@@ -229,22 +240,19 @@ impl<T> WaitingRequests<T> {
         &mut self,
         now: Now,
         request: RequestId,
-        inherited: Option<InheritedTurn>,
         supply: &mut SlotSupply,
         sequence: &Sequence,
     ) -> Option<Effect<T>> {
         self.sync_queue(now);
-        let (due, Blockage { blocked_by, scope }) =
-            self.forecast(now, supply).due(self.queue.get(request)?, inherited);
+        let waiter = self.queue.get(request)?;
+        let (due, blockage) =
+            self.forecast(now, supply).due(EstimateInput::new(&waiter.terms, waiter.position()));
         let retry_after = due.at.saturating_since(now.ledger);
-        let mut waiter = self.queue.remove(request)?;
-        // The request returns as a first call, because its job runs again.
-        waiter.terms.job_call = JobCall::First;
-        let ticket = Box::new(self.use_lanes(now, supply).defer(now, &waiter, due, sequence));
-        Some(Effect::Refuse {
-            reply: waiter.reply,
-            refusal: Refusal::Deferred { retry_after, blocked_by, ticket, scope },
-        })
+        let waiter = self.queue.remove(request)?;
+        let lanes = self.use_lanes(now, supply);
+        let ticket = lanes.issue_ticket(now, &waiter, &due, sequence);
+        lanes.defer(now, &waiter, due);
+        Some(deferral(waiter.reply, retry_after, ticket, blockage))
     }
 
     /// Gives the position of a waiter to its retry, and returns the previous reply.
@@ -286,7 +294,7 @@ impl<T> WaitingRequests<T> {
             let Some(request) = self.queue.expired(now.local) else { return true };
             match self.queue.get(request).map(|waiter| waiter.patience) {
                 Some(Patience::Defer(_)) => {
-                    effects.extend(self.defer(now, request, None, supply, sequence))
+                    effects.extend(self.defer(now, request, supply, sequence))
                 }
                 Some(Patience::MaxWait(_)) => self.refuse_now(now, vec![request], supply, effects),
                 _ => effects.extend(self.queue.remove(request).map(|waiter| {
@@ -328,9 +336,7 @@ impl<T> WaitingRequests<T> {
         let tries = requests.extract_if(.., is_try).collect();
         self.refuse_now(now, tries, supply, effects);
         effects.extend(
-            requests
-                .into_iter()
-                .filter_map(|request| self.defer(now, request, None, supply, sequence)),
+            requests.into_iter().filter_map(|request| self.defer(now, request, supply, sequence)),
         );
         self.sync_queue(now);
     }
@@ -467,6 +473,12 @@ impl<T> WaitingRequests<T> {
         self.queue.shrink();
         self.overtaking.take_if(|_| self.queue.is_empty());
     }
+}
+
+fn deferral<T>(reply: T, retry_after: Duration, ticket: Ticket, blockage: Blockage) -> Effect<T> {
+    let Blockage { blocked_by, scope } = blockage;
+    let ticket = Box::new(ticket);
+    Effect::Refuse { reply, refusal: Refusal::Deferred { retry_after, blocked_by, ticket, scope } }
 }
 
 fn exceeded<T>(limiter: &Limiter, waiter: &Waiter<T>) -> Option<RateLimit> {

@@ -17,7 +17,6 @@ use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::rate::{Limits, MAX_LIMITS, Niceness};
 #[cfg(feature = "openapi")]
 use crate::engine::model::scope::{MAX_SCOPES, MAX_WEIGHT};
-use crate::engine::model::terms::JobCall;
 use crate::engine::scheduling::acquire_request::WaitBounds;
 use crate::wire::fields::{BadField, parse_label, parse_ticket};
 use crate::wire::json::JsonLimit;
@@ -200,7 +199,7 @@ impl AcquireBody {
         let wait_bounds = WaitBounds { timeout, max_wait, defer_after };
         let waited = Duration::ZERO;
         Ok(ParsedAcquire {
-            job_call: JobCall::None,
+            is_look: false,
             id,
             key,
             limits,

@@ -10,7 +10,7 @@ use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::label::Label;
 use crate::engine::model::rate::Niceness;
 use crate::engine::model::scope::Scoping;
-use crate::engine::model::terms::{JobCall, Terms};
+use crate::engine::model::terms::Terms;
 use crate::engine::scheduling::acquire_request::AcquireRequest;
 use crate::engine::scheduling::throttle::Patience;
 use crate::gateway::Upstream;
@@ -81,7 +81,7 @@ impl Wanted {
             id: RequestId::random(),
             terms: Terms {
                 retryable: false,
-                job_call: JobCall::None,
+                is_look: false,
                 niceness: self.connection.niceness(),
                 cost: self.tokens.cost(self.units.into()),
                 limits: self.connection.limits().clone(),

@@ -7,7 +7,7 @@ use turnstile_engine::base::time::LedgerTime;
 use turnstile_engine::model::cost::Cost;
 use turnstile_engine::model::grant::RequestId;
 use turnstile_engine::model::rate::{Limits, Niceness};
-use turnstile_engine::model::terms::{JobCall, Terms};
+use turnstile_engine::model::terms::Terms;
 use turnstile_engine::scheduling::throttle::PromptWorkers;
 use turnstile_engine::scheduling::throttle::{Acquire, Patience, ThrottleConfig};
 
@@ -94,7 +94,7 @@ impl World {
             ),
             terms: Terms {
                 retryable: false,
-                job_call: JobCall::None,
+                is_look: false,
                 niceness: Niceness::new(niceness),
                 cost,
                 limits: limits.clone(),

@@ -1,7 +1,5 @@
 //! I3: requests of one niceness and one tenant are granted in arrival order, by the owner's own
-//! numbers. Later calls of jobs go first, in the order in which their jobs have begun.
-
-use std::collections::BTreeMap;
+//! numbers.
 
 use turnstile_engine::model::scope::{Scoping, Tenant};
 
@@ -10,17 +8,11 @@ use crate::sim::recorder::RecordedGrant;
 use crate::sim::world::World;
 
 pub fn check(world: &World) -> Option<String> {
-    let begun: BTreeMap<_, _> =
-        world.calls.iter().filter_map(|call| Some((call.request.id, call.job_began?))).collect();
     world.recorder.connections.iter().find_map(|history| {
         let pair = passed_over(&history.grants, |waiter, other| {
             waiter.grant.niceness == other.grant.niceness
                 && tenant(waiter) == tenant(other)
-                && match (begun.get(&waiter.request), begun.get(&other.request)) {
-                    (None, None) => waiter.grant.arrival < other.grant.arrival,
-                    (None, Some(_)) => false,
-                    (Some(since), other_since) => other_since.is_none_or(|other| since < other),
-                }
+                && waiter.grant.arrival < other.grant.arrival
         })?;
         Some(describe(history, pair))
     })

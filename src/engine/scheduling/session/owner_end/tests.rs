@@ -5,7 +5,7 @@ use crate::model::cost::Cost;
 use crate::model::grant::{LogIndex, RequestId};
 use crate::model::key::ConnectionKey;
 use crate::model::rate::{Limits, Niceness, RateLimit};
-use crate::model::terms::{JobCall, Terms};
+use crate::model::terms::Terms;
 use crate::scheduling::session::PatienceLeft;
 
 type End = OwnerEnd<(), &'static str, &'static str>;
@@ -29,7 +29,7 @@ fn acquire(epoch: Epoch) -> RoutedAcquire {
         attempt: None,
         terms: Terms {
             retryable: true,
-            job_call: JobCall::None,
+            is_look: false,
             niceness: Niceness::URGENT,
             cost: Cost::ONE,
             limits: Limits::new([RateLimit::new(1, Duration::from_secs(1)).unwrap()]).unwrap(),

@@ -16,7 +16,7 @@ use crate::model::cost::{Cost, Dimension};
 use crate::model::grant::{Charge, Epoch, LogIndex, NodeId, OwnerGeneration, ShardCount};
 use crate::model::rate::{Limits, RateLimit};
 use crate::model::ring::Ring;
-use crate::model::terms::{JobCall, Terms};
+use crate::model::terms::Terms;
 
 /// A waiter that is always present.
 #[derive(Debug)]
@@ -107,7 +107,7 @@ fn acquire_for<T>(reply: T, cost: Cost) -> Acquire<T> {
         request: RequestId::new(1),
         terms: Terms {
             retryable: false,
-            job_call: JobCall::None,
+            is_look: false,
             niceness: crate::model::rate::Niceness::new(5),
             cost,
             limits: limits(),

@@ -5,8 +5,8 @@
 
 use super::super::forecast::EstimateInput;
 use super::super::load::{Load, Loads};
-use super::accounts::{AccountId, CONNECTION};
-use super::requests::{Entry, Lane, LaneId, LaneKey, NO_SCOPES, scope_set_of};
+use super::accounts::{AccountId, Accounts, CONNECTION};
+use super::requests::{Entry, Lane, LaneId, LaneKey, NO_SCOPES, Requests, scope_set_of};
 use super::tenants::{TenantId, weight_of};
 use super::turns::{Backlog, Competitors, LevelKey, stride};
 use super::{Lanes, MAX_WORK_PER_STEP};
@@ -34,7 +34,24 @@ impl Counting {
     }
 }
 
+/// The calls of a connection, or its jobs that have not begun. A job counts as present while it is
+/// due.
+pub(in crate::scheduling::throttle) struct Line<'a> {
+    accounts: &'a Accounts,
+    requests: &'a Requests,
+}
+
 impl Lanes {
+    pub(in crate::scheduling::throttle) const fn calls(&self) -> Line<'_> {
+        Line { accounts: &self.accounts, requests: &self.requests }
+    }
+
+    pub(in crate::scheduling::throttle) const fn jobs(&self) -> Line<'_> {
+        Line { accounts: &self.accounts, requests: &self.jobs }
+    }
+}
+
+impl Line<'_> {
     /// The scope that blocks the lane of a request, if any.
     pub(in crate::scheduling::throttle) fn blocking_scope(
         &self,
@@ -94,7 +111,7 @@ impl Lanes {
         input: EstimateInput<'_>,
         tenant: Option<TenantId>,
     ) -> Option<(LaneId, &Lane)> {
-        let (scope_set, _) = scope_set_of(&self.accounts, input.scoping);
+        let (scope_set, _) = scope_set_of(self.accounts, input.scoping);
         self.requests.find_lane(LaneKey { scope_set, niceness: input.niceness, tenant: tenant? })
     }
 
@@ -106,7 +123,7 @@ impl Lanes {
         input: EstimateInput<'_>,
         own: Option<&Lane>,
     ) -> Loads {
-        let (scope_set, _) = scope_set_of(&self.accounts, input.scoping);
+        let (scope_set, _) = scope_set_of(self.accounts, input.scoping);
         let subset = |chosen: usize| {
             let mut subset = NO_SCOPES;
             let scopes = scope_set.iter().enumerate().filter(|(at, _)| chosen >> at & 1 == 1);

@@ -31,7 +31,8 @@ impl Lanes {
     /// If an index is broken. The message names the index.
     pub(in crate::scheduling::throttle) fn assert_consistent<T>(&self, queue: &Queue<T>) {
         self.requests.assert_consistent();
-        self.holders.assert_consistent(&self.requests);
+        self.jobs.assert_consistent();
+        self.holders.assert_consistent(&self.requests, &self.jobs);
         self.assert_scopes_consistent();
         self.assert_contenders_consistent();
         self.assert_plan_consistent();
@@ -41,7 +42,8 @@ impl Lanes {
     }
 
     fn assert_scopes_consistent(&self) {
-        let of_lanes = self.requests.lanes().flat_map(|lane| &lane.accounts);
+        let of_lanes =
+            self.requests.lanes().chain(self.jobs.lanes()).flat_map(|lane| &lane.accounts);
         let mut references: Vec<_> = of_lanes.map(|member| member.account).collect();
         references.extend(self.proposed.iter().map(|scope| scope.id));
         self.accounts.assert_consistent(&references);
@@ -164,7 +166,7 @@ mod tests {
     use crate::model::grant::{RequestId, Sequence};
     use crate::model::rate::{Niceness, RateLimit};
     use crate::model::scope::{Scope, Scoping, Tenant};
-    use crate::model::terms::{JobCall, Terms};
+    use crate::model::terms::Terms;
     use crate::scheduling::throttle::{Acquire, Now, Patience, Throttle, ThrottleConfig};
 
     /// Three tenants send one request each to a scope with one slot. So one call is planned, and
@@ -182,7 +184,7 @@ mod tests {
             let tenant = Tenant::new(&format!("{number}"), 1).ok();
             let terms = Terms {
                 retryable: true,
-                job_call: JobCall::None,
+                is_look: false,
                 niceness: Niceness::URGENT,
                 cost: Cost::ONE,
                 limits: limit(10).into(),

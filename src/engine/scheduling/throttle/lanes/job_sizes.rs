@@ -1,102 +1,84 @@
-//! A decaying average of the size of a connection's recent jobs, for the wait estimates of deferred
-//! jobs.
+//! A decaying average of what a connection grants for each job that begins, for the estimates of
+//! looks.
 //!
-//! A ticket stands for one call with estimated tokens, but the job may make ten calls that each use
-//! a tenth of the estimate.
+//! A look states one call without tokens, but its job may make ten calls of a thousand tokens.
+//! Calls do not name their jobs, so all granted calls count.
 //!
-//! Promises: estimates do not change unless jobs make later calls or refund tokens. The correction
-//! prefers to underestimate, because an early ticket holder only polls again, while a late ticket
-//! holder wastes capacity.
+//! Promises: a job counts as at least one call. The average prefers to underestimate, because an
+//! early job only looks again, while a late job leaves capacity unused.
 
-use super::super::load::{Load, Loads};
-use crate::model::cost::{Cost, Dimension};
-use crate::model::terms::{JobCall, Terms};
+use super::super::UNUSED_FOR;
+use super::super::load::Load;
+use crate::base::time::LedgerTime;
+use crate::model::cost::Cost;
 
-/// All sums are halved when this many calls are counted, so that old jobs decay exponentially.
-const MAX_CALLS: u64 = 1024;
+/// The sums are halved when this many jobs are counted, so that old jobs decay exponentially.
+const MAX_JOBS: u64 = 32;
 
-/// Caps the average, because one endless job predicts little about the following jobs.
+/// Caps the average, because one endless job, or a caller that is no job, predicts little about the
+/// following jobs.
 const MAX_CALLS_PER_JOB: u64 = 32;
-
-const TOKENS: [Dimension; 3] = [Dimension::Tokens, Dimension::InputTokens, Dimension::OutputTokens];
 
 #[derive(Debug, Default)]
 pub(in crate::scheduling::throttle) struct JobSizes {
-    /// The granted calls of jobs. `later_calls` leaves out the first call of each job.
-    calls: u64,
-    later_calls: u64,
-    /// The total cost that the calls have stated. `refunded` is the part that was given back.
-    stated: Cost,
-    refunded: Cost,
+    jobs: u64,
+    /// The calls since the first of these jobs began, with their actual cost where it is known.
+    used: Load,
+    calls_since_start: u64,
+    looked_at: LedgerTime,
 }
 
 impl JobSizes {
-    pub(super) fn granted(&mut self, terms: &Terms) {
-        if terms.job_call == JobCall::None {
-            return;
+    /// Starts afresh after a time without jobs, whose calls were those of other callers.
+    pub(super) fn note_look(&mut self, now: LedgerTime, has_holders: bool) {
+        if !has_holders && self.looked_at + UNUSED_FOR <= now {
+            *self = Self::default();
         }
-        self.calls += 1;
-        self.later_calls += u64::from(terms.job_call == JobCall::Later);
-        self.stated = self.stated + terms.cost;
-        if self.calls == MAX_CALLS {
-            let half = |cost| Load::of(cost).part(1, 2).cost;
-            self.calls /= 2;
-            self.later_calls /= 2;
-            self.stated = half(self.stated);
-            self.refunded = half(self.refunded);
+        self.looked_at = now;
+    }
+
+    pub(super) fn begun(&mut self) {
+        self.used = self.used.part(self.jobs * MAX_CALLS_PER_JOB, self.used.count as u64);
+        if self.jobs == MAX_JOBS {
+            self.jobs /= 2;
+            self.used = self.used.part(1, 2);
         }
+        self.jobs += 1;
+        self.calls_since_start = 0;
     }
 
-    pub(in crate::scheduling::throttle) fn refunded(&mut self, refunded: Cost) {
-        self.refunded = (self.refunded + refunded).min(self.stated);
+    pub(super) fn granted(&mut self, cost: Cost) {
+        self.used = self.used + Load::of(cost);
+        self.calls_since_start += 1;
     }
 
-    /// A low estimate of all calls that the jobs behind `requests` will make.
-    pub(in crate::scheduling::throttle) fn calls_of(&self, requests: &Loads) -> Loads {
-        requests.iter().map(|(niceness, load)| (niceness, self.at_least(load))).collect()
+    pub(super) fn given_back(&mut self, cost: Cost) {
+        self.used = self.used - Load::of(cost);
     }
 
-    fn at_least(&self, Load { count, cost }: Load) -> Load {
-        let jobs = count as u64;
-        // Job sizes vary, so the average is less reliable for few jobs. Of n jobs, 2√n count as one
+    pub(in crate::scheduling::throttle) fn reconciled(&mut self, refunded: Cost, overage: Cost) {
+        self.used.cost = self.used.cost + overage - refunded;
+    }
+
+    /// Whether more calls were granted since the last start of a job than a job accounts for.
+    pub(in crate::scheduling::throttle) const fn is_start_overdue(&self) -> bool {
+        self.calls_since_start >= MAX_CALLS_PER_JOB
+    }
+
+    /// A low estimate of all calls that these jobs will make.
+    pub(in crate::scheduling::throttle) fn calls_of(&self, looks: Load) -> Load {
+        let jobs = looks.count as u64;
+        let recent_calls = self.used.count as u64;
+        let further = recent_calls.min(self.jobs * MAX_CALLS_PER_JOB).saturating_sub(self.jobs);
+        // Job sizes vary, so the average is less reliable for few jobs. Of n jobs, √n count as one
         // call each.
-        let typical = jobs.saturating_sub(2 * jobs.isqrt());
-        let begun = (self.calls - self.later_calls).max(self.calls / MAX_CALLS_PER_JOB);
-        let calls = jobs + scale(typical, self.later_calls * 9, begun * 10);
-        let mut all = cost.with(Dimension::Units, scale(cost.units, calls, jobs));
-        for dimension in TOKENS {
-            let stated = self.stated.along(dimension);
-            let sum = cost.along(dimension);
-            let used = sum - scale(sum, self.refunded.along(dimension), stated);
-            all = all.with(dimension, scale(used, calls, jobs));
-        }
-        Load { count: usize::try_from(calls).unwrap_or(usize::MAX), cost: all }
-    }
-}
-
-fn scale(amount: u64, times: u64, per: u64) -> u64 {
-    let scaled = u128::from(amount) * u128::from(times) / u128::from(per.max(1));
-    u64::try_from(scaled).unwrap_or(u64::MAX)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn jobs(count: u64) -> Load {
-        Load { count: count.try_into().unwrap(), cost: Cost::of(count).with_tokens(count * 4000) }
-    }
-
-    #[test]
-    fn many_jobs_count_nearly_as_recent_ones_and_few_as_one_call_each() {
-        assert_eq!(JobSizes::default().at_least(jobs(10_000)), jobs(10_000));
-        // Ten jobs of ten calls, which have used a tenth of their tokens.
-        let stated = jobs(100).cost;
-        let refunded = Cost::ZERO.with_tokens(360_000);
-        let sizes = JobSizes { calls: 100, later_calls: 90, stated, refunded };
-        for (count, calls) in [(0, 0), (4, 4), (100, 748), (10_000, 89_380)] {
-            let Load { count: expected, cost } = sizes.at_least(jobs(count));
-            assert_eq!((expected as u64, cost.units, cost.tokens), (calls, calls, calls * 400));
+        let calls = jobs + (jobs - jobs.isqrt()) * further * 9 / (self.jobs * 10).max(1);
+        let stated = looks.scaled(calls, jobs);
+        let usual = self.used.scaled(calls, recent_calls);
+        if recent_calls == 0 {
+            stated
+        } else {
+            Load { cost: stated.cost.max(usual.cost), ..stated }
         }
     }
 }

@@ -50,6 +50,7 @@
 //!
 //! A deferred request leaves the queue with a ticket, but stays in its lane. Around the due time,
 //! the ticket holder contends and reserves capacity, but gets no grant until the caller returns.
+//! The jobs that ask for their turn with a **look** have lanes of their own, and never contend.
 //!
 //! # Promises
 //!
@@ -96,7 +97,7 @@ use std::time::Duration;
 
 pub(super) use self::accounts::{AccountId, CONNECTION};
 pub(super) use self::ahead::Counting;
-pub(super) use self::holders::Due;
+pub(super) use self::holders::{Due, HolderId};
 
 use self::accounts::{Account, Accounts};
 pub(super) use self::capacity::has_capacity;
@@ -137,6 +138,8 @@ const MAX_MOVES_PER_PLAN: usize = 8 * MAX_WORK_PER_STEP;
 pub(super) struct Lanes {
     accounts: Accounts,
     requests: Requests,
+    /// The jobs that have looked, and have not begun. They never contend.
+    jobs: Requests,
     gates: Gates,
     ready: ReadyQueue,
     holders: Holders,
@@ -157,7 +160,7 @@ pub(super) struct Lanes {
     refused_until: LedgerTime,
     /// Whether the last step reached the work limit before all moves were made.
     has_pending_moves: bool,
-    /// When a request last had scopes or a tenant.
+    /// When a request last had scopes or a tenant, or was a look.
     used_at: LedgerTime,
 }
 
@@ -240,6 +243,7 @@ impl Lanes {
         SlotReturn { charge, cost, .. }: SlotReturn,
         grant: GrantNumber,
     ) {
+        self.job_sizes.given_back(cost);
         for scope in Scoping::scopes_of(scoping) {
             if let Some(id) = self.accounts.find(scope.name())
                 && let Some(Account { mirror, .. }) = self.accounts.get_mut(id)
@@ -381,6 +385,7 @@ impl Lanes {
     /// lanes afterwards.
     pub(super) fn free_step(&mut self) -> bool {
         self.requests.free_step()
+            && self.jobs.free_step()
             && self.gates.free_step()
             && self.ready.free_step()
             && self.holders.free_step()

@@ -471,7 +471,7 @@ impl Lanes {
                     head.is_some_and(|(head, _)| head.passed == head.path.len())
                 }
                 State::Waiting(_) | State::Suspended(_) => false,
-                State::Away | State::Expected | State::Overdue => false,
+                State::Away | State::Expected | State::Overdue | State::DueJob => false,
             })
         };
         self.non_waiting.iter().copied().filter(|request| !stays(request)).collect()

@@ -45,6 +45,8 @@ pub(super) enum State {
     Expected,
     /// The ticket holder has not returned in time, and only keeps the tenant's turn alive.
     Overdue,
+    /// The job is due. It reserves no capacity, but later jobs leave capacity for it.
+    DueJob,
 }
 
 /// One request.
@@ -123,7 +125,7 @@ impl State {
     pub(super) const fn index(self) -> Option<SlabIndex> {
         match self {
             Self::Waiting(index) | Self::Planned(index) | Self::Suspended(index) => Some(index),
-            Self::Away | Self::Expected | Self::Overdue => None,
+            Self::Away | Self::Expected | Self::Overdue | Self::DueJob => None,
         }
     }
 }
@@ -151,7 +153,9 @@ impl Entry {
         let own = Load::of(self.cost_at(account_index));
         let none = Load::default();
         match self.state {
-            State::Waiting(_) | State::Planned(_) => Some(Backlog { present: own, away: none }),
+            State::Waiting(_) | State::Planned(_) | State::DueJob => {
+                Some(Backlog { present: own, away: none })
+            }
             State::Away | State::Expected => Some(Backlog { present: none, away: own }),
             State::Suspended(_) | State::Overdue => None,
         }
@@ -346,12 +350,13 @@ impl Requests {
         }
     }
 
-    /// Removes a ticket holder that has not returned in time from the backlogs.
-    pub(super) fn mark_overdue(&mut self, id: EntryId) {
+    /// Changes the state of a ticket holder, and with it the holder's part of the backlogs.
+    pub(super) fn set_holder_state(&mut self, id: EntryId, state: State) {
         self.update_backlog(id, false);
         if let Some((entry, ..)) = self.get_mut(id) {
-            entry.state = State::Overdue;
+            entry.state = state;
         }
+        self.update_backlog(id, true);
     }
 
     /// Records the account index of the scope that blocks a request's lane, or `None` for no scope.

@@ -1,6 +1,5 @@
-//! A backlog of deferred jobs that poll for their turn, as the job integrations do.
+//! A backlog of jobs that look for their turn, as the job integrations do.
 
-use super::super::deferral::TOLERANCE_FOR_HOLDERS;
 use super::*;
 use crate::model::grant::OwnerGeneration;
 use crate::model::headroom::Headroom;
@@ -9,19 +8,12 @@ use crate::model::ticket::Ticket;
 const JOBS: u32 = 600;
 const PAUSE_MILLIS: u64 = 25_000;
 
-/// The time that a run takes the worker, also if the run only polls.
+/// The time that a run takes the worker, also if the run only looks.
 const RUN_MILLIS: u64 = 25;
 
-/// How long before its turn a job returns, and for how long it then waits in the queue.
-const EARLY: Duration = ms(50);
-const PATIENCE: Duration = ms(250);
-
-/// The next request of a job.
-#[derive(Clone, Copy)]
-struct Run {
-    job_call: JobCall,
-    ticket: Option<Ticket>,
-}
+/// How long before its turn a job returns, and how near its turn must be for the job to begin.
+const EARLY: Duration = ms(1_000);
+const NEAR: Duration = ms(2_000);
 
 /// An owner with a limit of 100 paced calls in 10 s, and the jobs that wait for that limit.
 struct Backlog {
@@ -29,9 +21,8 @@ struct Backlog {
     millis: u64,
     /// When the worker can start the next run.
     free_at: u64,
-    /// By their time and their job.
-    runs: BTreeMap<(u64, u32), Run>,
-    polling: BTreeSet<u32>,
+    /// The tickets of the next runs, by their time and their job.
+    runs: BTreeMap<(u64, u32), Option<Ticket>>,
     requests: u128,
     /// The jobs in the order of their grants.
     served: Vec<u32>,
@@ -42,17 +33,8 @@ impl Backlog {
     fn new() -> Self {
         let mut owner = Owner::new();
         owner.step(0, In::Pause(PAUSE_MILLIS));
-        let first_run = Run { job_call: JobCall::First, ticket: None };
-        let runs = (0..JOBS).map(|job| ((u64::from(job) * 10, job), first_run)).collect();
-        Self {
-            owner,
-            millis: 0,
-            free_at: 0,
-            runs,
-            polling: BTreeSet::new(),
-            requests: 0,
-            served: Vec::new(),
-        }
+        let runs = (0..JOBS).map(|job| ((u64::from(job) * 10, job), None)).collect();
+        Self { owner, millis: 0, free_at: 0, runs, requests: 0, served: Vec::new() }
     }
 
     fn run_until_served(&mut self, count: u32) {
@@ -61,10 +43,12 @@ impl Backlog {
             let wake = wake.map_or(u64::MAX, |at| at.as_nanos().div_ceil(1_000_000));
             let due = self.runs.first_entry().filter(|run| run.key().0.max(self.free_at) < wake);
             match due.map(|run| run.remove_entry()) {
-                Some(((millis, job), run)) => {
+                Some(((millis, job), ticket)) => {
                     self.millis = self.millis.max(millis).max(self.free_at);
                     self.free_at = self.millis + RUN_MILLIS;
-                    self.start(job, run);
+                    let patience = Patience::Defer(local(self.millis) + NEAR);
+                    let look = Acquire { ticket: ticket.map(Box::new), patience, ..self.call(job) };
+                    self.step(acquire(look.with(|terms| terms.is_look = true)));
                 }
                 None => {
                     self.millis = self.millis.max(wake);
@@ -74,25 +58,11 @@ impl Backlog {
         }
     }
 
-    fn start(&mut self, job: u32, Run { job_call, ticket }: Run) {
+    fn call(&mut self, job: u32) -> Acquire<u32> {
         self.requests += 1;
-        if job_call == JobCall::Look {
-            self.polling.insert(job);
-        }
-        let waits = job_call == JobCall::First && ticket.is_some();
-        let patience = if waits { PATIENCE } else { Duration::ZERO };
         let limit = bare(100, 10).with_guard(ms(50)).unwrap();
         let limit = limit.with_headroom(Headroom::reserving(0).paced()).unwrap();
-        let request = Acquire {
-            ticket: ticket.map(Box::new),
-            patience: Patience::Defer(local(self.millis) + patience),
-            reply: job,
-            ..wait(self.requests)
-        };
-        self.step(acquire(request.with(|terms| {
-            terms.job_call = job_call;
-            terms.limits = Limits::new([limit]).unwrap();
-        })));
+        Acquire { reply: job, ..wait(self.requests) }.with(|terms| terms.limits = limit.into())
     }
 
     fn step(&mut self, input: In) {
@@ -109,13 +79,13 @@ impl Backlog {
     }
 
     fn defer(&mut self, job: u32, retry_after: Duration, ticket: Ticket) {
-        let is_near = self.polling.remove(&job) && retry_after <= PATIENCE + TOLERANCE_FOR_HOLDERS;
-        if is_near {
-            return self.start(job, Run { job_call: JobCall::First, ticket: Some(ticket) });
+        if retry_after <= NEAR {
+            let call = self.call(job);
+            return self.step(acquire(call));
         }
-        let sleep = retry_after.saturating_sub(EARLY).min(ticket.look_after(retry_after));
+        let sleep = if retry_after > ms(30_000) { retry_after / 2 } else { retry_after - EARLY };
         let at = self.millis + u64::try_from(sleep.as_millis()).unwrap();
-        self.runs.insert((at, job), Run { job_call: JobCall::Look, ticket: Some(ticket) });
+        self.runs.insert((at, job), Some(ticket));
     }
 
     /// Moves the connection to an owner that knows only the ledger.

@@ -6,6 +6,7 @@ mod expired;
 mod headroom;
 mod late_workers;
 mod limits;
+mod looks;
 mod order;
 mod patience;
 mod policy;
@@ -26,7 +27,7 @@ use crate::base::time::Timestamp;
 use crate::model::cost::Cost;
 use crate::model::rate::Niceness;
 use crate::model::rate::RateLimit;
-use crate::model::terms::{JobCall, Terms};
+use crate::model::terms::Terms;
 
 /// An input of the connection.
 #[derive(Debug, Clone)]
@@ -96,7 +97,7 @@ fn at_niceness(request: u128, niceness: u32) -> Acquire<u32> {
         request: RequestId::new(request),
         terms: Terms {
             retryable: true,
-            job_call: JobCall::None,
+            is_look: false,
             niceness: Niceness::new(niceness),
             cost: Cost::ONE,
             limits: limits(&[(2, 10)]),

@@ -2,7 +2,6 @@
 
 use super::*;
 use crate::model::grant::OwnerGeneration;
-use crate::model::terms::JobCall;
 use crate::model::ticket::Ticket;
 
 /// A request that waits for a second from `millis` on.
@@ -180,70 +179,6 @@ fn a_ticket_is_refused_an_hour_after_it_was_due_and_its_entry_is_gone_long_befor
         (3_610_000, holding(first, 1, 3_610_000), &[demands(1)]),
         (3_610_001, holding(second, 2, 3_610_001), &[Refuse(2, Refusal::TicketOverdue)]),
     ]);
-}
-
-/// A request of a job, which has its queue position by `ticket`.
-fn of_job(call: JobCall, ticket: Option<Ticket>, request: u128) -> In {
-    let request = Acquire { ticket: ticket.map(Box::new), ..wait(request) };
-    acquire(request.with(|terms| terms.job_call = call))
-}
-
-#[test]
-fn jobs_that_have_begun_go_before_older_ones_that_have_not() {
-    let (mut owner, [first, second, third]) = with_three_holders();
-    let begun = |millis| Some(Ticket { since: ledger(millis), ..third });
-    let of_previous_owner = Ticket { owner_generation: OwnerGeneration::new(77), ..first };
-    owner.expect(&[
-        (9_000, of_job(JobCall::First, Some(of_previous_owner), 1), &[]),
-        (9_000, of_job(JobCall::First, Some(second), 2), &[]),
-        (9_100, of_job(JobCall::Later, begun(8_000), 4), &[]),
-        (9_200, of_job(JobCall::Later, begun(7_000), 5), &[]),
-        (10_000, In::Wake, &[demands(2)]),
-        (10_000, charged(2), &[Release(5), Release(4)]),
-    ]);
-}
-
-#[test]
-fn the_ticket_of_a_job_that_has_begun_is_never_overdue() {
-    let (mut owner, [first, ..]) = with_three_holders();
-    owner.expect(&[
-        (7_200_000, of_job(JobCall::First, Some(first), 1), &[Refuse(1, Refusal::TicketOverdue)]),
-        (7_200_000, of_job(JobCall::Later, Some(first), 2), &[demands(1)]),
-    ]);
-}
-
-#[test]
-fn a_look_takes_no_slot_and_finds_the_capacity_that_others_leave() {
-    let (mut owner, [_, _, third]) = with_three_holders();
-    let renewed = owner.defers(5_000, of_job(JobCall::Look, Some(third), 3), 20_000);
-    assert_eq!((renewed.arrival, renewed.ahead, owner.throttle.deferred()), (third.arrival, 2, 3));
-    owner.expect(&[(12_000, In::Wake, &[])]);
-    owner.defers(12_000, of_job(JobCall::Look, Some(renewed), 3), 12_000);
-    assert_eq!((owner.throttle.queue().len(), owner.throttle.deferred()), (0, 3));
-}
-
-#[test]
-fn another_owner_answers_one_look_by_the_ticket_if_it_does_not_know_the_holders_ahead() {
-    let (_, [first, _, third]) = with_three_holders();
-    let mut next = Owner::new();
-    next.sequence = Sequence::after(OwnerGeneration::new(9), 100);
-    let renewed = next.defers(5_000, of_job(JobCall::Look, Some(third), 3), 20_000);
-    assert_eq!(renewed.ahead, 2);
-    next.defers(5_000, of_job(JobCall::Look, Some(first), 1), 5_000);
-    next.defers(9_000, of_job(JobCall::Look, Some(renewed), 3), 9_000);
-}
-
-#[test]
-fn a_job_that_may_wait_until_it_would_return_waits_through_a_pause_without_an_end() {
-    let mut owner = Owner::new();
-    owner.step(0, In::PauseUntilResumed);
-    let waiting = |request, millis| {
-        let request = Acquire { patience: Patience::Defer(local(millis)), ..wait(request) };
-        acquire(request.with(|terms| terms.job_call = JobCall::First))
-    };
-    owner.defers(0, waiting(1, 4_000), 5_000);
-    owner.expect(&[(0, waiting(2, 60_000), &[])]);
-    assert_eq!(owner.throttle.queue().len(), 1);
 }
 
 #[test]

@@ -7,7 +7,6 @@ use tonic::Status;
 use crate::api::acquire::AcquireMode;
 use crate::api::grpc::to_grant;
 use crate::engine::model::grant::{CallReport, NodeId, RequestId, StartReport};
-use crate::engine::model::terms::JobCall;
 use crate::serving::{HeldPermit, Problem, Throttled};
 use crate::wire::blocker::to_blocker;
 use crate::wire::fields::{self, BadField};
@@ -23,14 +22,12 @@ pub(super) fn granted(
     permit: &HeldPermit,
     request_id: &ClientRequestId,
     stamp_nanos: Option<u64>,
-    job_call: JobCall,
 ) -> v1::Granted {
-    let ticket = (job_call == JobCall::First).then(|| permit.ticket());
     let age: Duration = permit.age();
     v1::Granted {
         grant: Some(to_grant(permit, Some(request_id), permit.start_within_at(age))),
         stamp_nanos,
-        ticket: fields::to_ticket(ticket.as_ref()),
+        ticket: String::new(),
         age: Some(fields::to_duration(age)),
         report_start: permit.grant().start_report == StartReport::AtStart,
         owner_node: permit.remote_owner().map_or(0, NodeId::get),

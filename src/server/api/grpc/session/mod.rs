@@ -256,7 +256,6 @@ impl Session {
         self.caller.check_platform(parsed.key.platform())?;
         let id = request_id.id;
         let attempt = parsed.attempt;
-        let job_call = parsed.job_call;
         let is_resent = |open: &OpenRequest| {
             matches!(
                 open,
@@ -295,7 +294,7 @@ impl Session {
         self.operations
             .push(Box::pin(acquire.map(move |result| (request_id, Completion::Acquire(result)))));
         let bound = bound.into();
-        let waiting = OpenRequest::Waiting { mode, job_call, abort, attempt, bound, has_missed };
+        let waiting = OpenRequest::Waiting { mode, abort, attempt, bound, has_missed };
         self.requests.insert(id, queue, waiting);
         Ok(None)
     }
@@ -320,7 +319,7 @@ impl Session {
             }
         };
         let open = self.requests.get_mut(request_id.id)?;
-        let OpenRequest::Waiting { mode, job_call, attempt, bound, has_missed, .. } = *open else {
+        let OpenRequest::Waiting { mode, attempt, bound, has_missed, .. } = *open else {
             return None;
         };
         self.worker.wait_ended(bound.get());
@@ -329,7 +328,7 @@ impl Session {
                 self.has_holds |= permit.grant().hold.is_some();
                 let now = self.clock.now();
                 let stamp = self.client_clock.as_ref().map(|clock| clock.earliest_nanos(now));
-                let reply = Reply::Granted(granted(&permit, request_id, stamp, job_call));
+                let reply = Reply::Granted(granted(&permit, request_id, stamp));
                 *open = OpenRequest::Held { permit, attempt, has_missed };
                 return Some(response_to(request_id, reply));
             }

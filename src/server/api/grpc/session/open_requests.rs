@@ -14,7 +14,6 @@ use crate::api::acquire::AcquireMode;
 use crate::engine::base::time::Nanos;
 use crate::engine::model::grant::{Attempt, RequestId};
 use crate::engine::model::scope::Scoping;
-use crate::engine::model::terms::JobCall;
 use crate::serving::HeldPermit;
 use crate::wire::throttle::ParsedAcquire;
 
@@ -27,7 +26,6 @@ pub(super) enum OpenRequest {
     /// The request is in the queue.
     Waiting {
         mode: AcquireMode,
-        job_call: JobCall,
         abort: AbortHandle,
         attempt: Option<Attempt>,
         /// Its stated delivery bound.

@@ -6,7 +6,6 @@ use std::time::Duration;
 use libfuzzer_sys::fuzz_target;
 use turnstile_engine::model::rate::{Limits, Niceness, RateLimit};
 use turnstile_engine::model::scope::{Scope, Scoping, Tenant};
-use turnstile_engine::model::terms::JobCall;
 use turnstile_engine::model::ticket::Ticket;
 use turnstile_engine::scheduling::throttle::{Patience, Refusal};
 
@@ -43,8 +42,7 @@ fuzz_target!(|input: &[u8]| {
         let scoping = Scoping::new(Vec::from_iter(scope.filter(|_| terms & 2 > 0)), tenant);
         let mut acquire = owner::request(number, &limits, scoping.unwrap());
         acquire.terms.niceness = Niceness::new((terms >> 6).into());
-        let calls = [JobCall::None, JobCall::First, JobCall::Later, JobCall::Look];
-        acquire.terms.job_call = calls[usize::from(manner & 3)];
+        acquire.terms.is_look = manner & 3 == 3;
         acquire.patience = Patience::Defer(owner.now + Duration::from_secs((manner & 4).into()));
         acquire.ticket = (manner & 8 == 0).then(|| Box::new(with_checksum(numbers)));
         owner.acquire(acquire);
