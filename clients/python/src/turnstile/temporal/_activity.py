@@ -1,111 +1,192 @@
-"""Runs each attempt of an activity as a job, and reports its end to Temporal.
+"""Runs each attempt of an activity as a job. :mod:`turnstile._jobs` has the rule and the terms.
 
-Promises: an attempt that Turnstile has interrupted does not succeed if another one can follow,
-whatever its code does with the error.
+An activity makes way by failing its attempt with the delay of the next one.
 """
 
 from __future__ import annotations
 
-import asyncio
+import math
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
 from datetime import timedelta
-from typing import Any
+from functools import partial
+from typing import Any, TypeAlias
 
-from temporalio import activity
+from temporalio import activity, worker
 from temporalio.exceptions import ApplicationError, ApplicationErrorCategory, CancelledError
-from temporalio.worker import (
-    ActivityInboundInterceptor,
-    ActivityOutboundInterceptor,
-    ExecuteActivityInput,
-)
 
-from ._attempt import CANCELLATIONS, Attempt, Settings, is_stopped_by_worker
-from ._deadlines import DEFERRED_ERROR_TYPE
+from .._base import time
+from .._jobs.door import Door, NoWay, Way
+from .._jobs.job import Absence, Job
+from .._jobs.naming import named_connection
+from ..connection import Connection, ConnectionLike
+from ._codec import HeaderCodec
 from ._heartbeats import Heartbeats
 from ._niceness import niceness_of
+from ._reserves import ReserveWatcher
 from ._scoping import scoping_of
+from ._watch import Watch
+
+DEFERRED_ERROR_TYPE = "TurnstileDeferred"
+"""The ``type`` of the ``ApplicationError`` with which an activity makes way."""
+
+_STAY_SHARE = 0.1
+"""The part of its timeout that an activity may spend at the door."""
+
+_MIN_SECONDS_FOR_RETRY = 10.0
+"""With less of its schedule-to-close timeout left, another attempt might come too late."""
 
 _MIN_DELAY = timedelta(milliseconds=1)
-"""With a delay of 0, Temporal would use the backoff of the retry policy."""
+"""A delay of 0 would select the delay of the retry policy."""
+
+ConnectionOf: TypeAlias = Callable[[Sequence[Any], activity.Info], "ConnectionLike | None"]
 
 
-class ActivityInterceptor(ActivityInboundInterceptor):
+@dataclass(frozen=True, slots=True)
+class Settings:
+    """What the attempts of one worker share. Times are in seconds."""
+
+    door: Door
+    thread_door: Door
+    """Differs from ``door`` if the worker has fewer threads than slots."""
+    local_door: Door
+    connection_of: ConnectionOf | None
+    patience: float | None
+    strict_order: bool
+    heartbeat_interval: float
+    default_niceness: int
+    reserves: ReserveWatcher | None
+    """``None`` if the user has chosen another default niceness."""
+    codec: HeaderCodec
+
+
+class ActivityInterceptor(worker.ActivityInboundInterceptor):
     """Surrounds one attempt of an activity."""
 
-    def __init__(self, inner: ActivityInboundInterceptor, settings: Settings) -> None:
+    def __init__(self, inner: worker.ActivityInboundInterceptor, settings: Settings) -> None:
         super().__init__(inner)
         self._settings = settings
+        self._began_at = time.monotonic()
 
-    def init(self, outbound: ActivityOutboundInterceptor) -> None:
+    def init(self, outbound: worker.ActivityOutboundInterceptor) -> None:
         """Adds the outbound interceptor."""
-        self._heartbeats = Heartbeats(outbound)
+        self._heartbeats = Heartbeats(outbound, self._settings.heartbeat_interval)
+        self._info = self._heartbeats.info()
         super().init(self._heartbeats)
 
-    async def execute_activity(self, input: ExecuteActivityInput) -> Any:
-        """Runs the activity, and turns an interruption into a retry at the right time."""
-        info, codec = self._heartbeats.info(), self._settings.codec
-        headers = await codec.decode(input.headers, info)
-        niceness = niceness_of(headers, info.priority)
-        scoping = scoping_of(headers, hides_names=codec.is_set)
-        attempt = Attempt(input, self._heartbeats, self._settings, niceness)
-        attempt.scoping = scoping
-        try:
-            with attempt.running():
-                await attempt.poll_before_run_async()
-                result = await super().execute_activity(input)
-        except BaseException as error:
-            # Other exceptions are the SDK's control flow, such as an asynchronous completion.
-            is_failure = isinstance(error, (Exception, asyncio.CancelledError))
-            replacement = self._end(attempt, error) if is_failure else None
-            # Requests may still wait, as in `asyncio.gather`. The next attempt repeats the calls.
-            attempt.end_waits(asyncio.CancelledError("the activity has ended"), is_imposed=False)
-            if replacement is None or replacement is error:
+    async def execute_activity(self, input: worker.ExecuteActivityInput) -> Any:
+        """Runs the activity, unless it makes way."""
+        connection = self._connection_of(input.args)
+        job, reserves = await self._job_of(input, connection)
+        door = self._door_of(input)
+        with Watch(job, self._heartbeats, reserves, raises=_raises_in_thread(input)) as watch:
+            way = self._way_of(input, connection, door, watch)
+            try:
+                result = await door.run_async(job, way, partial(self._run_code, job, input))
+            except Exception:
+                self._heartbeats.restore_envelope()
                 raise
-            raise replacement from None
-        else:
-            if (replacement := self._end(attempt, None)) is not None:
-                raise replacement
+        if not isinstance(result, Absence):
             return result
-        finally:
-            attempt.end()
+        self._heartbeats.hand_over(job.handover.to_json())
+        # Temporal would fail the activity now if the next attempt were due after its deadline.
+        delay = timedelta(seconds=min(result.seconds, self._seconds_left() / 2))
+        # The message names no connection, because Temporal stores it without the codec.
+        raise ApplicationError(
+            "the activity waits for its turn under a rate limit",
+            type=DEFERRED_ERROR_TYPE,
+            next_retry_delay=max(delay, _MIN_DELAY),
+            category=ApplicationErrorCategory.BENIGN,
+        )
 
-    def _end(self, attempt: Attempt, error: BaseException | None) -> BaseException | None:
-        """Sends the last heartbeat. Returns the error with which an interrupted attempt ends.
+    async def _run_code(self, job: Job, input: worker.ExecuteActivityInput) -> Any:
+        # The SDK does not interrupt a thread that starts after the cancellation.
+        if job.is_cancelled:
+            raise CancelledError
+        return await self.next.execute_activity(input)
 
-        ``error`` is what the activity raised, or ``None`` if it returned.
-        """
-        replacement = _replacement_of(attempt, error, hides_names=self._settings.codec.is_set)
-        keeps_progress = attempt.keeps_progress(error)
-        stored = None
-        if replacement is not None:
-            deferral = attempt.reason_to_rerun(error)
-            attempt.handover.repeats_calls |= attempt.calls > 0 and deferral is not None
-            stored = attempt.hand_back(deferral)
-        self._heartbeats.finish(keeps_progress, stored if attempt.handover.is_needed else None)
-        return replacement
+    def _connection_of(self, args: Sequence[Any]) -> Connection | None:
+        if self._settings.connection_of is None:
+            return named_connection(args)
+        stated = self._settings.connection_of(args, self._info)
+        return None if stated is None else Connection.of(stated)
+
+    async def _job_of(
+        self, input: worker.ExecuteActivityInput, connection: Connection | None
+    ) -> tuple[Job, ReserveWatcher | None]:
+        """Also returns the watcher of reserves if the activity has the default niceness."""
+        settings, info = self._settings, self._info
+        headers = await settings.codec.decode(input.headers, info)
+        niceness = niceness_of(headers, connection, info.priority)
+        job = Job(
+            settings.default_niceness if niceness is None else niceness,
+            self._heartbeats.stored,
+            scoping=scoping_of(headers, hides_names=settings.codec.is_set),
+            label=_label_of(info),
+        )
+        if not self._heartbeats.follows_deferral:
+            # The retry after a failure is a new request.
+            job.handover.tickets.clear()
+            job.handover.turn_ticket = None
+        return job, settings.reserves if niceness is None else None
+
+    def _door_of(self, input: worker.ExecuteActivityInput) -> Door:
+        if self._info.is_local:
+            return self._settings.local_door
+        return self._settings.door if input.executor is None else self._settings.thread_door
+
+    def _way_of(
+        self,
+        input: worker.ExecuteActivityInput,
+        connection: Connection | None,
+        door: Door,
+        watch: Watch,
+    ) -> Way | NoWay:
+        # The activities of a worker with one slot may rely on running one after the other.
+        keeps_order = self._settings.strict_order or door.slots() == 1
+        is_in_process = input.executor is None or isinstance(input.executor, ThreadPoolExecutor)
+        is_retried_in_time = self._seconds_left() >= _MIN_SECONDS_FOR_RETRY
+        if keeps_order or self._info.is_local or not (is_in_process and is_retried_in_time):
+            return NoWay()
+        if connection is None:
+            return NoWay("pass its connection as the first argument, or set connection_of")
+        if not _has_unlimited_attempts(self._info):
+            return NoWay("give it unlimited attempts. That needs the server 1.28 or later")
+        max_stay = _seconds_of(self._info.start_to_close_timeout) * _STAY_SHARE
+        return Way(connection, self._settings.patience, max_stay, watch.waiting)
+
+    def _seconds_left(self) -> float:
+        """The rest of the schedule-to-close timeout."""
+        # Both times are the server's, so the clock of this machine does not matter.
+        before = (self._info.started_time - self._info.scheduled_time).total_seconds()
+        elapsed = before + time.monotonic() - self._began_at
+        return _seconds_of(self._info.schedule_to_close_timeout) - elapsed
 
 
-def _replacement_of(
-    attempt: Attempt, error: BaseException | None, *, hides_names: bool
-) -> BaseException | None:
-    deferral = attempt.reason_to_rerun(error) if attempt.can_run_again else None
-    is_final = isinstance(error, ApplicationError) and error.non_retryable
-    if not attempt.is_interrupted and (deferral is None or is_final):
-        return None
-    if activity.is_cancelled() and not is_stopped_by_worker():
-        return error if isinstance(error, CANCELLATIONS) else CancelledError()
-    if deferral is not None:
-        # The error may name a scope, and a codec does not apply to the message of a failure.
-        reason = type(deferral.error).__name__ if hides_names else deferral.error
-        return _retry(attempt.delay_of(deferral), reason)
-    if attempt.may_be_retried and is_stopped_by_worker():
-        return _retry(0, "the worker is stopping")
-    return attempt.interruption
+def _has_unlimited_attempts(info: activity.Info) -> bool:
+    """Old servers do not report the retry policy, nor does eager dispatch."""
+    policy = info.retry_policy
+    if policy is None or policy.maximum_attempts > 0:
+        return False
+    return DEFERRED_ERROR_TYPE not in (policy.non_retryable_error_types or ())
 
 
-def _retry(delay: float, reason: object) -> ApplicationError:
-    return ApplicationError(
-        f"the activity runs again in {delay:.3f} s: {reason}",
-        type=DEFERRED_ERROR_TYPE,
-        next_retry_delay=max(timedelta(seconds=delay), _MIN_DELAY),
-        category=ApplicationErrorCategory.BENIGN,
-    )
+def _raises_in_thread(input: worker.ExecuteActivityInput) -> bool:
+    """Whether the SDK cancels the activity by raising an exception in its thread."""
+    # The SDK has no public way to read the options of `activity.defn`.
+    definition = getattr(input.fn, "__temporal_activity_definition", None)
+    has_opted_out = getattr(definition, "no_thread_cancel_exception", False)
+    return isinstance(input.executor, ThreadPoolExecutor) and not has_opted_out
+
+
+def _seconds_of(timeout: timedelta | None) -> float:
+    """Converts a timeout of Temporal, for which 0 also means none."""
+    return timeout.total_seconds() if timeout else math.inf
+
+
+def _label_of(info: activity.Info) -> str:
+    """Returns the attempt's label. The id comes last, because a long label is truncated."""
+    if not info.workflow_id:
+        return f"{info.activity_type}/{info.activity_id}"
+    return f"{info.activity_type} in {info.workflow_type}/{info.workflow_id}"

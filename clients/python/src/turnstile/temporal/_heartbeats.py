@@ -1,15 +1,17 @@
-"""The heartbeats of an activity, which also carry the handover to the next attempt.
+"""The heartbeats of one attempt of an activity.
 
-Promises: a repeated heartbeat has the details that the activity last reported, and the activity
-never sees the handover. A handover is valid only for the attempt that follows a deferral, so a
-retry after a failure is a new request.
+Heartbeat details are the only data that Temporal passes from one attempt to the next, so a last
+detail, the *envelope*, carries the handover. The activity's code sees only its own details, and no
+attempt that was deferred.
+
+Promises: a repeated heartbeat has the details as they were when the activity reported them.
 """
 
 from __future__ import annotations
 
 import copy
 import dataclasses
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
@@ -19,66 +21,72 @@ from temporalio.worker import ActivityOutboundInterceptor
 
 from .._base import time
 
+# Temporal stores these names of the envelope's fields.
 _HANDOVER = "turnstileTickets"
+_ATTEMPT = "attempt"
+_DEFERRED_ATTEMPTS = "deferredAttempts"
 
 
 class Heartbeats(ActivityOutboundInterceptor):
-    """Remembers the last heartbeat of one attempt. Use only in the worker's event loop."""
+    """Remembers the last heartbeat of one attempt. Send only in the worker's event loop."""
 
-    def __init__(self, outbound: ActivityOutboundInterceptor) -> None:
+    def __init__(self, outbound: ActivityOutboundInterceptor, longest_interval: float) -> None:
         super().__init__(outbound)
         info = outbound.info()
         details = list(info.heartbeat_details)
-        self.stored: object = None
-        """The handover of the previous attempt, after a deferral."""
-        if details and isinstance(details[-1], Mapping) and _HANDOVER in details[-1]:
-            envelope = details.pop()
-            if envelope.get("attempt") == info.attempt - 1:
-                self.stored = envelope[_HANDOVER]
-            info = dataclasses.replace(info, heartbeat_details=details)
-        self.is_interrupted: Callable[[], bool] = lambda: False
-        """While true, new details are buffered, because the progress may be past a skipped item."""
-        self._info = info
+        has_envelope = details and isinstance(details[-1], Mapping) and _HANDOVER in details[-1]
+        self._envelope: Mapping[str, Any] = details.pop() if has_envelope else {}
+        self._attempt = info.attempt
+        self._deferred_attempts: int = self._envelope.get(_DEFERRED_ATTEMPTS, 0)
+        self.stored: object = self._envelope.get(_HANDOVER)
+        """The handover of the last attempt that was deferred."""
+        self.follows_deferral = self._envelope.get(_ATTEMPT) == info.attempt - 1
+        self.interval = longest_interval
+        """The seconds between two heartbeats of a wait."""
+        if info.heartbeat_timeout:
+            self.interval = min(longest_interval, info.heartbeat_timeout.total_seconds() / 3)
+        attempt = max(info.attempt - self._deferred_attempts, 1)
+        self._info = dataclasses.replace(info, heartbeat_details=details, attempt=attempt)
         self._details = _snapshot(details)
-        self._held_back: tuple[Any, ...] | None = None
         self._sent_at = time.monotonic()
         self._is_finished = False
 
+    @property
+    def is_due(self) -> bool:
+        """Whether a waiting activity must send a heartbeat now."""
+        return not self._info.is_local and time.monotonic() - self._sent_at >= self.interval
+
     def info(self) -> activity.Info:
-        """The information about the attempt, without the handover."""
+        """The information about the attempt, without the envelope and the deferred attempts."""
         return self._info
 
     def heartbeat(self, *details: Any) -> None:
         """Sends a heartbeat, and remembers its details."""
-        self._held_back = _snapshot(details)
-        self.repeat_after(0)
+        self._details = _snapshot(details)
+        self.repeat()
 
-    def repeat_after(self, seconds: float) -> None:
-        """Repeats the last heartbeat if it is at least this old."""
-        now = time.monotonic()
-        if self._is_finished or now - self._sent_at < seconds:
-            return
-        if self._held_back is not None and not self.is_interrupted():
-            self._details, self._held_back = self._held_back, None
-        self._sent_at = now
-        self.next.heartbeat(*self._details)
+    def repeat(self) -> None:
+        """Repeats the last heartbeat."""
+        self._send(*self._details)
 
-    def renew(self) -> None:
-        """Gives the code after a wait the whole heartbeat timeout."""
-        if self._info.heartbeat_timeout:
-            self.repeat_after(0)
+    def hand_over(self, handover: Mapping[str, object]) -> None:
+        """Stores a handover beside the details. The SDK delivers both with the failure."""
+        count = self._deferred_attempts + 1
+        self._finish({_HANDOVER: handover, _ATTEMPT: self._attempt, _DEFERRED_ATTEMPTS: count})
 
-    def finish(self, keeps_progress: bool, handover: Mapping[str, object] | None) -> None:
-        """Sends the handover, and with ``keeps_progress`` the buffered details. The SDK delivers
-        the last heartbeat with the attempt's failure.
-        """
-        details = self._held_back if keeps_progress else None
-        if handover is not None:
-            envelope = {_HANDOVER: handover, "attempt": self._info.attempt}
-            details = (*(self._details if details is None else details), envelope)
-        if details is not None:
-            # A task that outlives the attempt must not replace this heartbeat.
-            self._is_finished = True
+    def restore_envelope(self) -> None:
+        """Keeps the number of deferred attempts for the retry of an attempt that has failed."""
+        if self._deferred_attempts > 0:
+            self._finish(self._envelope)
+
+    def _finish(self, envelope: Mapping[str, object]) -> None:
+        self._send(*self._details, envelope)
+        # A task that outlives the attempt must not replace this heartbeat.
+        self._is_finished = True
+
+    def _send(self, *details: Any) -> None:
+        if not self._is_finished:
+            self._sent_at = time.monotonic()
             self.next.heartbeat(*details)
 
 

@@ -1,4 +1,4 @@
-"""Carries the niceness in a workflow's memo to its activities, and maps it to Temporal's priority.
+"""Carries the niceness in a workflow's memo to its activities, and sets Temporal's priority.
 
 Niceness 0 is priority key 1, and so on. Niceness 4 and above is key 5, the last one of a server
 with default settings. So the exact niceness travels in a header, as in the TypeScript client.
@@ -19,6 +19,8 @@ from temporalio.common import Priority
 from temporalio.exceptions import ApplicationError
 
 from .. import _check
+from .._jobs.naming import named_connection
+from ..connection import Connection
 from ..errors import InvalidInput
 
 _MEMO = "niceness"
@@ -27,12 +29,16 @@ _LAST_PRIORITY_KEY = 5
 _JSON = b"json/plain"
 
 
-def niceness_of(headers: Mapping[str, Payload], priority: Priority) -> int | None:
-    """The niceness of an activity: that of its workflow, or else that of its priority key.
+def niceness_of(
+    headers: Mapping[str, Payload], connection: Connection | None, priority: Priority
+) -> int | None:
+    """The niceness of an activity: that of its workflow, its connection, or its priority key.
 
     Raises an ``ApplicationError`` that is not retried if the workflow's niceness is not valid.
     """
     if HEADER not in headers:
+        if connection is not None and connection.has_niceness:
+            return connection.niceness
         return priority.priority_key - 1 if priority.priority_key else None
     try:
         value = json.loads(headers[HEADER].data)
@@ -49,6 +55,9 @@ class WorkflowNiceness(worker.WorkflowOutboundInterceptor):
     def start_activity(self, input: worker.StartActivityInput) -> workflow.ActivityHandle[Any]:
         niceness = workflow.memo_value(_MEMO, None)
         input.headers = with_header(input.headers, HEADER, niceness)
+        connection = named_connection(input.args)
+        if connection is not None and connection.has_niceness:
+            niceness = connection.niceness
         input.priority = _with_key(input.priority, niceness)
         return super().start_activity(input)
 
@@ -58,7 +67,7 @@ class WorkflowNiceness(worker.WorkflowOutboundInterceptor):
         niceness = workflow.memo_value(_MEMO, None)
         if niceness is None:
             # A local activity does not inherit the priority of its workflow.
-            niceness = niceness_of({}, workflow.info().priority)
+            niceness = niceness_of({}, named_connection(input.args), workflow.info().priority)
         input.headers = with_header(input.headers, HEADER, niceness)
         return super().start_local_activity(input)
 

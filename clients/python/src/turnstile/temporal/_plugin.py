@@ -5,30 +5,24 @@ from __future__ import annotations
 import dataclasses
 import math
 from collections.abc import AsyncIterator, Awaitable, Callable
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractAsyncContextManager
 from datetime import timedelta
 
 from temporalio import worker
 from temporalio.client import WorkflowHistory
+from temporalio.worker.workflow_sandbox import SandboxedWorkflowRunner
 
 from .. import _check
-from .._jobs.strict_order import check_strict_order
-from .._jobs.worker_lanes import WorkerLanes
-from ..errors import InvalidInput
-from ._activity import ActivityInterceptor
-from ._advice import DEFAULT_NICENESS, Advice
-from ._attempt import Grace, Settings
-from ._closed_workflows import ClosedWorkflows
+from .._jobs.door import Door
+from ..errors import InvalidInput, WrongType
+from ._activity import ActivityInterceptor, ConnectionOf, Settings
 from ._codec import HeaderCodec
 from ._niceness import WorkflowNiceness
+from ._reserves import DEFAULT_NICENESS, ReserveWatcher
 from ._scoping import WorkflowScoping
-from ._seats import Seats
-from ._slots import CAN_LEND, ActivitySlots, warn_of_kept_slots
-from ._watch import Watch
 
 _DEFAULT_SLOTS = 100
-"""The SDK's default for each kind of slot."""
+"""The SDK's default number of activity slots."""
 
 _HEARTBEAT_SECONDS = 5.0
 """How often a waiting activity hands a heartbeat to the SDK, which sends them at its own rate."""
@@ -37,96 +31,72 @@ _HEARTBEAT_SECONDS = 5.0
 class TurnstilePlugin(worker.Plugin):
     """A plugin for ``temporalio.worker.Worker``. Several workers may share one.
 
-    :param max_waiting_activities: how many activities of a worker may wait without counting against
-        ``max_concurrent_activities``. A connection may have half of what the others leave. Further
-        ones are deferred.
-    :param defer_after: the longest wait of an attempt for its first call, in seconds, 0 to 30 days.
-        Default: what the timeout of the activity allows.
+    :param connection_of: returns the connection of an activity from its arguments and its
+        ``activity.Info``, or ``None``. That lets the activity make way before its code begins.
+        Default: its first argument, or a field of that, if it is a connection.
+    :param max_waiting_activities: how many activities of one connection may wait for its limit in
+        their slots. With 0, an activity begins only at its turn. Default: half of the slots that
+        other activities leave.
+    :param defer_after: an activity whose turn is further away makes way, in seconds, 0 to 30 days.
+        Default: 2, but no bound for an activity that is first in line.
     :param heartbeat_interval: the longest time between two heartbeats of a waiting activity, in
         seconds, 0.1 to 60. Temporal reports a cancellation only in answer to a heartbeat, so the
         worker's ``max_heartbeat_throttle_interval`` is lowered to this time. Default: the SDK's own
         rate.
     :param default_niceness: the niceness of activities without a priority key, and without a
         niceness in their workflow's memo. The default is that of Temporal's default key, 3.
-    :param defer_eagerly: whether every waiting activity lends its slot, also without a heartbeat
-        timeout, with limited attempts, and in a worker with one slot. Activities can then time out
-        or repeat calls where they would not with plain ``throttle``.
-    :param strict_order: whether all calls of one niceness start in the order in which they were
-        made. No activity then lends its slot or goes first, so a backlog can fill the worker.
+    :param strict_order: whether no activity makes way, so that a backlog can fill the worker.
 
-    Raises :class:`~turnstile.InvalidInput` for a wrong argument. ``Worker`` raises it if it has a
-    ``tuner``, or too few threads for the waiting activities.
+    Raises :class:`~turnstile.InvalidInput` for a wrong argument.
     """
 
     def __init__(
         self,
         *,
-        max_waiting_activities: int = 1000,
+        connection_of: ConnectionOf | None = None,
+        max_waiting_activities: int | None = None,
         defer_after: float | None = None,
         heartbeat_interval: float | None = None,
         default_niceness: int = 2,
-        defer_eagerly: bool = False,
         strict_order: bool = False,
     ) -> None:
-        self._max_waiting = _check.integer("max_waiting_activities", max_waiting_activities, 0)
-        longest = _check.optional_seconds("defer_after", defer_after, 0, _check.MAX_WAIT_SECONDS)
-        self._defer_after = math.inf if longest is None else longest
+        if connection_of is not None and not callable(connection_of):
+            raise WrongType(
+                "connection_of",
+                f"is {connection_of!r}: must be a function, such as "
+                "lambda args, info: connections[args[0]]",
+            )
+        self._connection_of = connection_of
+        self._max_share = math.inf
+        if max_waiting_activities is not None:
+            self._max_share = _check.integer("max_waiting_activities", max_waiting_activities, 0)
+        patience = _check.optional_seconds("defer_after", defer_after, 0, _check.MAX_WAIT_SECONDS)
+        self._patience = 0 if self._max_share == 0 else patience
         self._heartbeat_interval = _check.optional_seconds(
             "heartbeat_interval", heartbeat_interval, 0.1, 60
         )
         self._default_niceness = _check.integer("default_niceness", default_niceness, 0)
-        self._defer_eagerly = _check.boolean("defer_eagerly", defer_eagerly)
-        self._strict_order = check_strict_order(
-            strict_order, defer_eagerly=defer_eagerly, defer_after=defer_after is not None
-        )
-        if strict_order:
-            self._max_waiting = 0
+        self._strict_order = _check.boolean("strict_order", strict_order)
+        if strict_order and defer_after is not None:
+            raise InvalidInput(
+                "strict_order",
+                "is set together with defer_after, which lets activities make way: set one of them",
+            )
 
     def name(self) -> str:
         """The name that the worker reports to Temporal."""
         return "turnstile"
 
     def configure_worker(self, config: worker.WorkerConfig) -> worker.WorkerConfig:
-        """Adds the slots and the interceptors. Called by the SDK."""
+        """Adds the interceptors. Called by the SDK."""
         config = config.copy()
         interceptors = list(config.get("interceptors", ()))
         if any(isinstance(interceptor, _Interceptor) for interceptor in interceptors):
             raise InvalidInput("plugins", "has TurnstilePlugin twice: remove one")
-        count = config.get("max_concurrent_activities")
-        count = _check.integer("max_concurrent_activities", count or _DEFAULT_SLOTS, 1)
-        self._check_threads(config.get("activity_executor"), count)
-        _check_tuner(config)
-        is_serial = count == 1 or self._strict_order
-        if is_serial and not self._defer_eagerly:
-            seats, max_waiting = None, 0
-        elif CAN_LEND:
-            slots = ActivitySlots(count, self._max_waiting)
-            _set_tuner(config, slots)
-            seats, max_waiting = Seats(slots), self._max_waiting
-        else:
-            warn_of_kept_slots()
-            # The other half of the slots is for activities that can run.
-            seats, max_waiting = None, min(self._max_waiting, count // 2)
-        settings = Settings(
-            worker_lanes=WorkerLanes(),
-            max_waiting=max_waiting,
-            seats=seats,
-            is_serial=is_serial,
-            defer_eagerly=self._defer_eagerly,
-            strict_order=self._strict_order,
-            workflows=ClosedWorkflows(config["client"], count),
-            advice=Advice(watches_reserves=self._default_niceness == DEFAULT_NICENESS),
-            watch=Watch(seats),
-            grace=Grace(config["graceful_shutdown_timeout"].total_seconds()),
-            codec=HeaderCodec(config["client"]),
-            heartbeat_interval=self._heartbeat_interval or _HEARTBEAT_SECONDS,
-            defer_after=self._defer_after,
-            default_niceness=self._default_niceness,
-        )
         # First in the list, so that other interceptors run inside the job and never see the
-        # tickets.
-        own = _Interceptor(settings)
-        config["interceptors"] = [own, *interceptors]
+        # envelope.
+        config["interceptors"] = [_Interceptor(self._settings_of(config)), *interceptors]
+        config["workflow_runner"] = _passing_turnstile(config["workflow_runner"])
         if self._heartbeat_interval is not None:
             longest = config["max_heartbeat_throttle_interval"]
             interval = timedelta(seconds=self._heartbeat_interval)
@@ -142,8 +112,8 @@ class TurnstilePlugin(worker.Plugin):
         await next(worker)
 
     def configure_replayer(self, config: worker.ReplayerConfig) -> worker.ReplayerConfig:
-        """Leaves a replayer unchanged. Called by the SDK."""
-        return config
+        """Lets the replayed workflows import Turnstile. Called by the SDK."""
+        return {**config, "workflow_runner": _passing_turnstile(config["workflow_runner"])}
 
     def run_replayer(
         self,
@@ -154,19 +124,23 @@ class TurnstilePlugin(worker.Plugin):
         """Runs the replayer unchanged. Called by the SDK."""
         return next(replayer, histories)
 
-    def _check_threads(self, executor: object, slots: int) -> None:
-        if not isinstance(executor, ThreadPoolExecutor):
-            return
-        needed = slots + self._max_waiting
-        # The pool has no public way to read its size. The SDK reads the same attribute.
-        threads = getattr(executor, "_max_workers", needed)
-        if threads < needed:
-            raise InvalidInput(
-                "activity_executor",
-                f"has {threads} threads: must have at least {needed}, for {slots} running and "
-                f"{self._max_waiting} waiting activities; raise max_workers (the pool starts a "
-                "thread only when it needs one), or lower max_waiting_activities",
-            )
+    def _settings_of(self, config: worker.WorkerConfig) -> Settings:
+        slots = _slots_of(config)
+        # A pool has no public way to read its size. The SDK reads the same attribute.
+        threads = getattr(config.get("activity_executor"), "_max_workers", slots)
+        door = Door(lambda: slots, self._max_share)
+        return Settings(
+            door=door,
+            thread_door=Door(lambda: threads, self._max_share) if threads < slots else door,
+            local_door=Door(lambda: math.inf),
+            connection_of=self._connection_of,
+            patience=self._patience,
+            strict_order=self._strict_order,
+            heartbeat_interval=self._heartbeat_interval or _HEARTBEAT_SECONDS,
+            default_niceness=self._default_niceness,
+            reserves=ReserveWatcher() if self._default_niceness == DEFAULT_NICENESS else None,
+            codec=HeaderCodec(config["client"]),
+        )
 
 
 _Replay = AbstractAsyncContextManager[AsyncIterator[worker.WorkflowReplayResult]]
@@ -198,28 +172,20 @@ class _EncodingInterceptor(_WorkflowInterceptor):
     encodes = True
 
 
-def _check_tuner(config: worker.WorkerConfig) -> None:
-    if config.get("tuner") is not None:
-        raise InvalidInput(
-            "tuner",
-            "is set, but TurnstilePlugin supplies the activity slots: "
-            "set max_concurrent_activities and the other numbers of slots instead",
-        )
+def _slots_of(config: worker.WorkerConfig) -> float:
+    """A tuner that has no fixed number of slots adds some when waiting activities take them."""
+    if (tuner := config.get("tuner")) is None:
+        return config.get("max_concurrent_activities") or _DEFAULT_SLOTS
+    # A tuner has no public way to read its suppliers.
+    supplier = getattr(tuner, "_get_activity_task_slot_supplier", lambda: None)()
+    return supplier.num_slots if isinstance(supplier, worker.FixedSizeSlotSupplier) else math.inf
 
 
-def _set_tuner(config: worker.WorkerConfig, slots: ActivitySlots) -> None:
-    """Replaces the numbers of slots by a tuner, because the SDK does not accept both."""
-
-    def fixed(count: int | None) -> worker.FixedSizeSlotSupplier:
-        return worker.FixedSizeSlotSupplier(count or _DEFAULT_SLOTS)
-
-    config["tuner"] = worker.WorkerTuner.create_composite(
-        workflow_supplier=fixed(config.get("max_concurrent_workflow_tasks")),
-        activity_supplier=slots,
-        local_activity_supplier=fixed(config.get("max_concurrent_local_activities")),
-        nexus_supplier=fixed(config.get("max_concurrent_nexus_tasks")),
-    )
-    config["max_concurrent_workflow_tasks"] = None
-    config["max_concurrent_activities"] = None
-    config["max_concurrent_local_activities"] = None
-    config["max_concurrent_nexus_tasks"] = None
+def _passing_turnstile(runner: worker.WorkflowRunner) -> worker.WorkflowRunner:
+    """Lets workflows import ``Connection``. The sandbox would otherwise load a copy of the client
+    for each workflow, with classes of its own.
+    """
+    if not isinstance(runner, SandboxedWorkflowRunner):
+        return runner
+    restrictions = runner.restrictions.with_passthrough_modules("turnstile")
+    return dataclasses.replace(runner, restrictions=restrictions)

@@ -8,7 +8,7 @@ _OLDEST = (1, 19)
 _REMEDY = "install it with: pip install 'temporalio>=1.19,<2'"
 
 
-def _check_version() -> tuple[int, ...]:
+def _check_version() -> None:
     rule = f"turnstile.temporal needs temporalio {_OLDEST[0]}.{_OLDEST[1]} or a later 1.x"
     try:
         import temporalio
@@ -18,8 +18,6 @@ def _check_version() -> tuple[int, ...]:
     numbers = tuple(int(number) for number in re.findall(r"\d+", version)[:2])
     if not _OLDEST <= numbers < (2,):
         raise ImportError(f"{rule}, but the version is {version}; {_REMEDY}", name="temporalio")
-    return numbers
 
 
-VERSION = _check_version()
-"""The major and the minor number."""
+_check_version()

@@ -1,107 +1,98 @@
-"""Checks the waiting activities of one worker periodically, with one timer.
+"""Does for a waiting activity what its code would do: sends heartbeats, and notices a cancellation.
 
-A timer is needed because the SDK reports the cancellation of a threaded activity only by a
-threading event, which cannot be awaited.
+The SDK cancels the task of an async activity by itself. Its exception for a threaded activity does
+not wake a blocked thread, and the cancellation cannot be awaited, so a timer checks for it.
 """
 
 from __future__ import annotations
 
 import asyncio
-import logging
-import threading
+import contextvars
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass
-from typing import Protocol
+
+from temporalio import activity
+from temporalio.exceptions import CancelledError
 
 from .._base import time
-from .._jobs.lanes import Lane
-from ._seats import ActivitySeat, Seats
+from .._jobs.job import Call, Job
+from ._heartbeats import Heartbeats
+from ._reserves import ReserveWatcher
 
-_log = logging.getLogger("turnstile")
+_CHECK_SECONDS = 1.0
+_THREAD_CHECK_SECONDS = 0.1
 
-_CHECK_INTERVAL_SECONDS = 0.05
-
-
-class Waiter(Protocol):
-    """An activity that may wait."""
-
-    @property
-    def own_seat(self) -> ActivitySeat | None:
-        """``None`` if the activity keeps its slot."""
-
-    def check(self, waited: float) -> float:
-        """Called in the event loop while the activity waits, with the seconds waited so far.
-        Returns the seconds until the next call is needed.
-        """
+_NOTABLE_WAIT_SECONDS = 0.05
+"""After a shorter wait, the code has about as much of its heartbeat timeout left as before."""
 
 
-@dataclass(slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class _Wait:
-    """A time during which an activity has at least one waiting request."""
-
-    began_at: float
-    requests: int = 0
-    check_at: float = 0
+    call: Call | None
+    """``None`` for a stay at the door."""
+    ends_with_cancellation: bool
 
 
 class Watch:
-    """Lends the slots of waiting activities, and calls each activity's ``check``. Thread-safe."""
+    """Watches the waits of one attempt during a ``with`` block in the worker's event loop."""
 
-    def __init__(self, seats: Seats | None) -> None:
-        self._seats = seats
-        self._lock = threading.Lock()
-        self._waits: dict[Waiter, _Wait] = {}
-        self._is_checking = False
+    def __init__(
+        self, job: Job, heartbeats: Heartbeats, reserves: ReserveWatcher | None, *, raises: bool
+    ) -> None:
+        """``raises`` is whether the SDK cancels the activity by an exception in its thread."""
+        self._job = job
+        self._heartbeats = heartbeats
+        self._reserves = reserves
+        self._raises = raises
+        self._waits: set[_Wait] = set()
+        self._loop = asyncio.get_running_loop()
+        self._context = contextvars.copy_context()
+        longest = _THREAD_CHECK_SECONDS if raises else _CHECK_SECONDS
+        self._period = min(longest, heartbeats.interval / 4)
+        job.wait_listeners.append(self.waiting)
+
+    def __enter__(self) -> Watch:
+        self._timer = self._loop.call_later(self._period, self._check)
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._timer.cancel()
 
     @contextmanager
-    def waiting(
-        self, waiter: Waiter, lane: Lane, loop: asyncio.AbstractEventLoop
-    ) -> Iterator[None]:
-        """Surrounds the wait of one request. ``loop`` is the worker's."""
-        with self._lock:
-            if not self._is_checking:
-                loop.call_soon_threadsafe(self._check_later)
-                self._is_checking = True
-            wait = self._waits.setdefault(waiter, _Wait(time.monotonic()))
-            wait.requests += 1
-            if wait.requests == 1 and waiter.own_seat is not None:
-                waiter.own_seat.begin_wait(lane)
-        try:
-            yield
-        finally:
-            with self._lock:
-                wait.requests -= 1
-                if wait.requests == 0:
-                    self._waits.pop(waiter, None)
-                    if waiter.own_seat is not None:
-                        waiter.own_seat.end_wait()
+    def waiting(self, call: Call | None = None) -> Iterator[None]:
+        """Surrounds the wait of a call, or a stay at the door. Any thread may use this."""
+        # A call that begins after the cancellation cleans up, and is served.
+        wait = _Wait(call, self._raises and not activity.is_cancelled())
+        # The SDK's exception can arrive at any point, and so could lose a granted slot.
+        is_shielded = wait.ends_with_cancellation and call is not None
+        since = time.monotonic()
+        with activity.shield_thread_cancel_exception() if is_shielded else nullcontext():
+            self._waits.add(wait)
+            if self._heartbeats.is_due:
+                self._beat_soon()
+            try:
+                yield
+            finally:
+                self._waits.discard(wait)
+        # The code after a wait gets the whole heartbeat timeout.
+        is_notable = time.monotonic() - since >= _NOTABLE_WAIT_SECONDS
+        if is_notable and self._heartbeats.info().heartbeat_timeout:
+            self._beat_soon()
 
-    def leave(self, waiter: Waiter) -> None:
-        """Removes an activity that has ended, even if a task that it started still waits."""
-        with self._lock:
-            self._waits.pop(waiter, None)
-
-    def _check_later(self) -> None:
-        asyncio.get_running_loop().call_later(_CHECK_INTERVAL_SECONDS, self._check)
+    def _beat_soon(self) -> None:
+        # A thread may outlive its attempt, and even the event loop.
+        if not self._timer.cancelled():
+            self._loop.call_soon_threadsafe(self._heartbeats.repeat, context=self._context)
 
     def _check(self) -> None:
-        now = time.monotonic()
-        with self._lock:
-            waits = tuple(self._waits.items())
-            self._is_checking = bool(waits)
-        if waits:
-            self._check_later()
-        if self._seats is not None:
-            with self._seats.slots.lock:
-                if sum(it.own_seat.lend_if_due(now) for it, _ in waits if it.own_seat is not None):
-                    self._seats.serve()
-            self._seats.check()
-        for waiter, wait in waits:
-            try:
-                if now >= wait.check_at:
-                    wait.check_at = now + waiter.check(now - wait.began_at)
-            except Exception:
-                # A heartbeat passes through other interceptors. Their errors must not affect
-                # other activities.
-                _log.exception("can't send the heartbeat of a waiting activity")
+        self._timer = self._loop.call_later(self._period, self._check)
+        waits = self._waits.copy()
+        is_news = activity.is_cancelled() and not self._job.is_cancelled
+        if is_news and any(wait.ends_with_cancellation for wait in waits):
+            self._job.cancel(CancelledError())
+        if waits and self._heartbeats.is_due:
+            self._heartbeats.repeat()
+        for wait in waits:
+            if self._reserves is not None and wait.call is not None:
+                self._reserves.check(wait.call)
