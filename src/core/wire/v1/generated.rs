@@ -190,7 +190,7 @@ pub struct Acquire {
     /// Text that operators see in the list of waiters, such as the name of a job; at most 256 bytes.
     #[prost(string, tag = "18")]
     pub label: ::prost::alloc::string::String,
-    /// What the request is to the job that makes it. For sessions; not allowed for a try.
+    /// Whether the request is the look of a job. For sessions; not allowed for a try.
     #[prost(enumeration = "JobCall", tag = "19")]
     pub job_call: i32,
     /// How long the caller takes to look at a grant, if that has made the client give back two of its
@@ -772,8 +772,7 @@ pub struct Granted {
     /// it, and then sends `done` with a duration instead of `started`. Not set if a duration has no use.
     #[prost(message, optional, tag = "6")]
     pub report_within: ::core::option::Option<::prost_types::Duration>,
-    /// Set for JOB_CALL_FIRST: the ticket for the later calls of the job. With JOB_CALL_FIRST, it gives
-    /// back the place of this request.
+    /// Deprecated: never set.
     #[prost(string, tag = "7")]
     pub ticket: ::prost::alloc::string::String,
 }
@@ -791,7 +790,7 @@ pub struct Throttled {
     #[prost(string, tag = "3")]
     pub ticket: ::prost::alloc::string::String,
     /// Set with `ticket`: time after which the estimate is too old to sleep on. If that is earlier than
-    /// `retry_after`, send the ticket with JOB_CALL_LOOK then.
+    /// `retry_after`, send the ticket again then.
     #[prost(message, optional, tag = "4")]
     pub look_after: ::core::option::Option<::prost_types::Duration>,
 }
@@ -935,19 +934,19 @@ impl Period {
         }
     }
 }
-/// The part that a request has in a job, which may make many calls.
+/// Whether a request is a call, or the look of a job that has not begun.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
 pub enum JobCall {
-    /// The request stands alone.
+    /// The request is a call.
     Unspecified = 0,
-    /// The job's first call with this connection and these scopes. `Granted.ticket` is set.
+    /// Deprecated: means the same as JOB_CALL_UNSPECIFIED.
     First = 1,
-    /// A later call, with that ticket, which is then never overdue. Within its niceness and tenant, it
-    /// goes before all other kinds of requests, and after the calls of jobs that have begun earlier.
+    /// Deprecated: means the same as JOB_CALL_UNSPECIFIED.
     Later = 2,
-    /// No call: the job asks when its turn is. The request is deferred immediately and takes no slot.
-    /// Its `retry_after` is 0 s if there is room now.
+    /// No call: a job asks when its turn is. The request is deferred immediately and takes no slot. Its
+    /// `retry_after` is 0 s if there is capacity now. If `retry_after` is at most `defer_after`, the job
+    /// counts as begun. Otherwise the job waits in line, and keeps no capacity from any call.
     Look = 3,
 }
 impl JobCall {
@@ -7943,7 +7942,7 @@ pub struct RoutedAcquire {
     /// The caller's text for operators. Empty if it has none.
     #[prost(string, tag = "20")]
     pub label: ::prost::alloc::string::String,
-    /// What the request is to its job.
+    /// Whether the request is the look of a job.
     #[prost(enumeration = "JobCall", tag = "21")]
     pub job_call: i32,
     /// Number of the worker that starts the call, chosen by the router. 0 if the router watches none.

@@ -429,7 +429,7 @@ export type Acquire = Message<"turnstile.v1.Acquire"> & {
   label: string;
 
   /**
-   * What the request is to the job that makes it. For sessions; not allowed for a try.
+   * Whether the request is the look of a job. For sessions; not allowed for a try.
    *
    * @generated from field: turnstile.v1.JobCall job_call = 19;
    */
@@ -1902,8 +1902,7 @@ export type Granted = Message<"turnstile.v1.Granted"> & {
   reportWithin?: Duration | undefined;
 
   /**
-   * Set for JOB_CALL_FIRST: the ticket for the later calls of the job. With JOB_CALL_FIRST, it gives
-   * back the place of this request.
+   * Deprecated: never set.
    *
    * @generated from field: string ticket = 7;
    */
@@ -1947,7 +1946,7 @@ export type Throttled = Message<"turnstile.v1.Throttled"> & {
 
   /**
    * Set with `ticket`: time after which the estimate is too old to sleep on. If that is earlier than
-   * `retry_after`, send the ticket with JOB_CALL_LOOK then.
+   * `retry_after`, send the ticket again then.
    *
    * @generated from field: google.protobuf.Duration look_after = 4;
    */
@@ -2157,36 +2156,36 @@ export const PeriodSchema: GenEnum<Period> = /*@__PURE__*/
   enumDesc(file_turnstile_v1_throttle, 2);
 
 /**
- * The part that a request has in a job, which may make many calls.
+ * Whether a request is a call, or the look of a job that has not begun.
  *
  * @generated from enum turnstile.v1.JobCall
  */
 export enum JobCall {
   /**
-   * The request stands alone.
+   * The request is a call.
    *
    * @generated from enum value: JOB_CALL_UNSPECIFIED = 0;
    */
   UNSPECIFIED = 0,
 
   /**
-   * The job's first call with this connection and these scopes. `Granted.ticket` is set.
+   * Deprecated: means the same as JOB_CALL_UNSPECIFIED.
    *
    * @generated from enum value: JOB_CALL_FIRST = 1;
    */
   FIRST = 1,
 
   /**
-   * A later call, with that ticket, which is then never overdue. Within its niceness and tenant, it
-   * goes before all other kinds of requests, and after the calls of jobs that have begun earlier.
+   * Deprecated: means the same as JOB_CALL_UNSPECIFIED.
    *
    * @generated from enum value: JOB_CALL_LATER = 2;
    */
   LATER = 2,
 
   /**
-   * No call: the job asks when its turn is. The request is deferred immediately and takes no slot.
-   * Its `retry_after` is 0 s if there is room now.
+   * No call: a job asks when its turn is. The request is deferred immediately and takes no slot. Its
+   * `retry_after` is 0 s if there is capacity now. If `retry_after` is at most `defer_after`, the job
+   * counts as begun. Otherwise the job waits in line, and keeps no capacity from any call.
    *
    * @generated from enum value: JOB_CALL_LOOK = 3;
    */
