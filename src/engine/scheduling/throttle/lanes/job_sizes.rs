@@ -30,8 +30,8 @@ pub(in crate::scheduling::throttle) struct JobSizes {
 
 impl JobSizes {
     /// Starts afresh after a time without jobs, whose calls were those of other callers.
-    pub(super) fn note_look(&mut self, now: LedgerTime, has_holders: bool) {
-        if !has_holders && self.looked_at + UNUSED_FOR <= now {
+    pub(super) fn note_look(&mut self, now: LedgerTime, has_waiting_jobs: bool) {
+        if !has_waiting_jobs && self.looked_at + UNUSED_FOR <= now {
             *self = Self::default();
         }
         self.looked_at = now;

@@ -210,6 +210,10 @@ impl Requests {
             && self.turns.free_step()
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.lane_ids.is_empty()
+    }
+
     pub(super) const fn tenants(&self) -> &Tenants {
         &self.tenants
     }

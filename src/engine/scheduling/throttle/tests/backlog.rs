@@ -115,7 +115,8 @@ fn a_backlog_keeps_its_order_and_its_pace_with_a_slow_worker_and_through_a_failo
         backlog.run_until_served(JOBS);
         let moved = backlog.farthest_move();
         let millis = backlog.millis - PAUSE_MILLIS;
-        assert!(moved <= 5, "a job has moved by {moved}, with a failover after {served_before}");
+        // A job whose estimate shrinks may pass the jobs that are due between `EARLY` and `NEAR`.
+        assert!(moved <= 10, "a job has moved by {moved}, with a failover after {served_before}");
         assert!(
             millis <= u64::from(JOBS) * 103,
             "{millis} ms, with a failover after {served_before}"

@@ -1,9 +1,10 @@
 //! Looks: jobs that have not begun ask when their turn is.
 
 use super::*;
+use crate::accounting::ledger::{Charged, ScopedVerdict};
 use crate::model::cost::Dimension;
 use crate::model::grant::OwnerGeneration;
-use crate::model::hold::HoldId;
+use crate::model::hold::{ConcurrencySlots, HoldId};
 use crate::model::scope::Tenant;
 use crate::model::ticket::Ticket;
 
@@ -165,7 +166,7 @@ fn the_tenants_of_jobs_take_turns() {
     let mut owner = full_owner();
     let large: Vec<_> = (0..20).map(|_| owner.ask(1, of("large", look())).1).collect();
     let small: Vec<_> = (0..3).map(|_| owner.ask(2, of("small", look())).1).collect();
-    assert_eq!(small.iter().map(|ticket| ticket.ahead).collect::<Vec<_>>(), [0, 2, 4]);
+    assert_eq!(small.iter().map(|ticket| ticket.ahead).collect::<Vec<_>>(), [1, 3, 5]);
     for ticket in &large[..2] {
         owner.ask(3, of("large", beginning(again(*ticket))));
     }
@@ -221,14 +222,22 @@ fn jobs_count_with_the_time_for_which_their_calls_hold_concurrency_slots() {
     for _ in 0..5 {
         owner.ask(0, under(limit, look()));
     }
-    for request in 0..39 {
-        owner.grants(request * 100, under(limit, wait(request.into())));
-        let Grant { charge, grant_number, .. } = owner.grants[&request.into()];
-        let ended =
-            AdjustmentOutcome::HoldEnded(HoldId { stamp: charge.stamp, grant: grant_number });
-        owner.throttle.adjusted(ledger(request * 100 + 100), &ended);
+    let mut held = None;
+    for request in 0..40 {
+        let millis = request * 100;
+        let stamp = ledger(millis);
+        if let Some(id) = held {
+            owner.throttle.adjusted(stamp, &AdjustmentOutcome::HoldEnded(id));
+        }
+        owner.step(millis, acquire(under(limit, wait(request.into()))));
+        let concurrency_slots = Some(ConcurrencySlots { count: 1, lease: limit.window() });
+        let connection = Charged { cost: Cost::ONE, not_before: None, concurrency_slots };
+        let verdict = ScopedVerdict { stamp, connection, scopes: Vec::new() };
+        let mut effects = Vec::new();
+        owner.verdict(now(millis), &Verdict::Scoped(Box::new(verdict)), &mut effects);
+        let [Effect::Grant { grant, .. }] = &effects[..] else { panic!("{effects:?}") };
+        held = Some(HoldId { stamp, grant: grant.grant_number });
     }
-    owner.grants(3_900, under(limit, wait(39)));
     assert_eq!(owner.turn_behind_a_hundred(3_900, limit), 4_000 + 667 * 100);
 }
 
