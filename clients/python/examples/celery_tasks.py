@@ -1,7 +1,7 @@
 """Celery tasks that call a rate-limited API.
 
-A task that would have to wait goes back to the broker, so that the worker can do something else.
-It keeps its place in the queue of the connection.
+A task takes its connection as the first argument. If its turn is far away, the task goes back to
+the broker before its code begins, so that the worker can do something else.
 
     celery --app celery_tasks worker
 """
@@ -30,6 +30,6 @@ def call_platform(page: int) -> None:
 
 
 @app.task(base=TurnstileTask, niceness=5)  # type: ignore[untyped-decorator]
-def import_page(page: int) -> None:
-    """Imports one page as soon as the connection has room."""
-    client.throttle(github, lambda: call_platform(page))
+def import_page(connection: Connection, page: int) -> None:
+    """Imports one page as soon as the connection has room: ``import_page.delay(github, 1)``."""
+    client.throttle(connection, lambda: call_platform(page))

@@ -17,14 +17,14 @@ PROGRAM = f"""
 import sys, time
 from pathlib import Path
 from celery.contrib.testing.worker import start_worker
-from celery_tasks import app, called_at, import_page
+from celery_tasks import app, called_at, github, import_page
 
 app.conf.broker_transport_options = {{"polling_interval": 0.05}}
 options = {{"pool": "threads", "perform_ping_check": False, "shutdown_timeout": {PATIENCE}}}
 with start_worker(app, concurrency=2, **options):
     began = time.monotonic()
     for page in range({PAGES}):
-        import_page.delay(page)
+        import_page.delay(github, page)
     while len(called_at) < {PAGES}:
         time.sleep(0.05)
 Path(sys.argv[1]).write_text(str([at - began for at in sorted(called_at)]))

@@ -1,11 +1,10 @@
-"""A Celery task class whose tasks do not hold a worker during a long wait for a slot.
+"""A Celery task class whose tasks leave the worker to other tasks until their turn.
 
 >>> from celery import Celery
 >>> app = Celery("imports", task_cls=TurnstileTask)
 
-Promises: a deferred task keeps the message, the position in a chain or chord, and the retry count.
-The next message is sent to the broker before the current message is given up. A task that swallows
-a deferral still runs again.
+Promises: a task that makes way keeps the message, the position in a chain or chord, and the retry
+count. The next message is sent to the broker before the current message is given up.
 """
 
 from __future__ import annotations
@@ -17,9 +16,10 @@ from functools import partial
 from typing import Any
 
 from . import _check
-from ._jobs.scoping import JobScoping
-from ._jobs.strict_order import check_strict_order
+from ._jobs.naming import named_connection
 from ._process import flush_holds
+from ._started.process_end import announce_stop
+from .connection import Connection, ConnectionLike, to_mapping
 
 _OLDEST_VERSION, _FIRST_UNSUPPORTED_VERSION = (5, 4), (6, 0)
 _REQUIREMENT = "turnstile.celery needs Celery 5.4 or a later 5.x"
@@ -35,18 +35,16 @@ if not _OLDEST_VERSION <= _version < _FIRST_UNSUPPORTED_VERSION:
     raise ImportError(f"{_REQUIREMENT}, but {celery.__version__} is installed: {_REMEDY}")
 
 from celery.exceptions import Ignore, Retry  # noqa: E402
-from celery.signals import before_task_publish, worker_process_shutdown  # noqa: E402
-
-from ._celery.inheritance import (  # noqa: E402
-    INHERITED_HEADER,
-    SCOPING_HEADER,
-    headers_of,
-    inheritance,
-    inherited_scoping,
+from celery.signals import (  # noqa: E402
+    before_task_publish,
+    worker_process_shutdown,
+    worker_shutting_down,
 )
+from kombu.utils.json import register_type  # noqa: E402
+
+from ._celery.inheritance import INHERITED_HEADER, headers_of, inheritance  # noqa: E402
 from ._celery.message import attach_receipts  # noqa: E402
-from ._celery.run import DefaultSeconds, TaskRun  # noqa: E402
-from ._celery.state import backend_for  # noqa: E402
+from ._celery.run import TaskRun  # noqa: E402
 from ._celery.worker import prepare_workers  # noqa: E402
 
 __all__ = ["TurnstileTask"]
@@ -55,6 +53,10 @@ __all__ = ["TurnstileTask"]
 def _flush_holds(**_: object) -> None:
     """A process of the pool ends with ``os._exit``, which would drop the end of its last hold."""
     flush_holds()
+
+
+def _announce_stop(**_: object) -> None:
+    announce_stop()
 
 
 def _inherited_headers(task_id: str | None, nesting: int | None) -> dict[str, object]:
@@ -79,40 +81,35 @@ def _pass_on(headers: dict[str, Any], **_: object) -> None:
 
 
 worker_process_shutdown.connect(_flush_holds)
+worker_shutting_down.connect(_announce_stop)
 before_task_publish.connect(_pass_on)
+# Lets a task take a connection as an argument with the default serializer.
+register_type(Connection, "turnstile.Connection", to_mapping, Connection.of)
 
 
 class TurnstileTask(celery.Task):  # type: ignore[misc]
     """The base class of tasks that call ``throttle`` or ``acquire``.
 
-    If its first call would wait longer than :attr:`defer_after`, the task goes back to the broker
-    with a ticket, and runs again from its start at its turn. This uses none of its retries.
+    A task that names its connection makes way before its code begins: it goes back to the broker
+    with a ticket, and returns at its turn. This uses none of its retries. Once the code has begun,
+    its calls wait as they do outside a task.
 
     Set the attributes in a subclass, or as options of ``@app.task``.
     """
 
     niceness: int | None = None
-    """The niceness of calls that have none, and whose connection has 0. The header
+    """The niceness of calls that have none, and whose connection has none. The header
     ``turnstile_niceness`` of a message replaces it, also in the later tasks of its canvas.
     """
     inherits: bool = True
     """Whether the task inherits the niceness and the scoping of the parent task."""
-    defer_after: float = DefaultSeconds(0)
-    """The longest time for which a first call waits in the worker, in seconds. It is at least 0.25
-    after the task has returned, and at most half of what is left of the task's time limit.
-
-    The default is 0, because a backlog whose tasks each wait briefly would stay in the broker,
-    ahead of urgent tasks. But if the worker or the limit has a concurrency of 1, calls by default
-    wait in the worker, so that tasks keep their order.
-    """
-    defer_eagerly: bool = False
-    """Whether a task also gives up the worker slot where a deferral repeats calls, or changes the
-    order of tasks with a concurrency of 1.
+    defer_after: float | None = None
+    """A task whose turn is further away makes way, in seconds. Default: 2, but the first tasks in
+    line wait in the worker. By default no task makes way if the worker or the limit has a
+    concurrency of 1, so that tasks keep their order.
     """
     strict_order: bool = False
-    """Whether all calls of one niceness start in the order in which they were made. Every task then
-    waits in its worker, also beyond :attr:`defer_after`, so a backlog can fill the worker.
-    """
+    """Whether no task makes way, so that a backlog can fill the worker."""
     return_queue: str | None = None
     """The queue for deferred tasks, which workers must consume. Default: the task's own queue,
     where the task can miss its turn behind a backlog of new tasks.
@@ -128,9 +125,9 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
         """Checks the attributes when Celery registers the task."""
         _check.optional_integer("niceness", cls.niceness, 0)
         _check.boolean("inherits", cls.inherits)
-        _check.boolean("defer_eagerly", cls.defer_eagerly)
-        check_strict_order(cls.strict_order, defer_eagerly=cls.defer_eagerly)
-        _check.seconds("defer_after", cls.defer_after, 0, _check.MAX_WAIT_SECONDS)
+        _check.boolean("strict_order", cls.strict_order)
+        _check.function("connection_of", cls.connection_of)
+        _check.optional_seconds("defer_after", cls.defer_after, 0, _check.MAX_WAIT_SECONDS)
         _check.optional_seconds(
             "max_countdown", cls.max_countdown, _check.SHORTEST_SECONDS, _check.MAX_WAIT_SECONDS
         )
@@ -139,46 +136,22 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
         prepare_workers(app)
         return super().bind(app)
 
-    @property
-    def backend(self) -> Any:
-        """The result backend, as in Celery."""
-        request = None if self.request_stack is None else self.request_stack.top
-        return backend_for(request, super().backend)
-
-    @backend.setter
-    def backend(self, backend: Any) -> None:
-        celery.Task.backend.fset(self, backend)
-
     def __call__(self, *args: Any, **kwargs: Any) -> Any:
         """Runs the task. A task that is called like a function belongs to the caller's run."""
         if self.request.called_directly or TaskRun.of(self.request) is not None:
             return super().__call__(*args, **kwargs)
-        run = self._begin_run(args, kwargs)
         # Celery skips its own ``__call__`` too, which would hide the request from an eager task.
         inherited = super().__call__
         is_default = getattr(inherited, "__func__", None) is celery.Task.__call__
-        try:
-            with run.running():
-                run.poll_before_run()
-                result = (self.run if is_default else inherited)(*args, **kwargs)
-        except Exception as error:
-            run.finish(error)
-            raise
-        run.finish(None)
-        return result
+        code = partial(self.run if is_default else inherited, *args, **kwargs)
+        return TaskRun(self, args, kwargs).execute(code)
 
-    def _begin_run(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> TaskRun:
-        run = TaskRun(self)
-        headers = self.request.headers or {}
-        if (stated := headers.get(SCOPING_HEADER)) is not None:
-            run.scoping = JobScoping.of(stated, SCOPING_HEADER)
-        else:
-            own = JobScoping.of(self.scoping(*args, **kwargs), "scoping")
-            run.scoping = own or (inherited_scoping(headers) if self.inherits else None)
-        if self.inherits and self.request.is_eager and run.caller is not None:
-            run.niceness = run.caller.niceness if run.niceness is None else run.niceness
-            run.scoping = run.scoping or run.caller.scoping
-        return run
+    def connection_of(self, /, *args: Any, **kwargs: Any) -> ConnectionLike | None:
+        """Returns the connection of a run, which lets the task make way. The default is the first
+        argument, a value in it, or a keyword argument, if that is a connection. Override this
+        method to derive the connection from the task's arguments.
+        """
+        return named_connection(args, kwargs)
 
     def scoping(self, *args: Any, **kwargs: Any) -> Mapping[str, object] | None:
         """Returns the tenant and the scopes of a run, such as ``{"fairnessKey": "acme", "scopes":
@@ -199,14 +172,14 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
         max_retries: int | None = None,
         **options: Any,
     ) -> Any:
-        """Same as Celery's, unless the run was deferred, as with ``autoretry_for=[Exception]``. The
-        task then keeps the queue position, uses no retry, and returns at its turn. New arguments
-        count only in the handler of the run's first deferral.
+        """Same as Celery's, unless the reason is the ``Deferred`` of a call with its own
+        ``defer_after``. The task then keeps the queue position, uses no retry, and returns at its
+        turn.
         """
         run = TaskRun.of(self.request)
         if run is None:
             return super().retry(args, kwargs, exc, throw, eta, countdown, max_retries, **options)
-        retry = run.take_retry(args, kwargs, exc, sys.exc_info()[1], options)
+        retry = run.take_retry(args, kwargs, exc or sys.exc_info()[1], options)
         if retry is not None:
             if throw:
                 raise retry
@@ -214,26 +187,22 @@ class TurnstileTask(celery.Task):  # type: ignore[misc]
         try:
             retry = super().retry(args, kwargs, exc, throw, eta, countdown, max_retries, **options)
         except Retry:
-            # The next run is already queued, so further calls of the current run must wait.
-            run.can_run_again = False
+            # The next run is already queued, so a deferral would double the task.
+            run.can_return = False
             raise
-        run.can_run_again = False
+        run.can_return = False
         return retry
 
     def replace(self, sig: Any) -> Any:
-        """Same as Celery's, unless the run was deferred. The task then runs again, because the
-        replacement may lack the results of the calls that were not made.
-        """
+        """Same as Celery's. The replacement inherits the niceness and the scoping."""
         run = TaskRun.of(self.request)
         if run is None:
             return super().replace(sig)
-        if (retry := run.pending_retry()) is not None:
-            raise retry
         run.is_replacing = True
         try:
             return super().replace(sig)
         except Ignore:
-            run.can_run_again = False
+            run.can_return = False
             raise
         finally:
             run.is_replacing = False

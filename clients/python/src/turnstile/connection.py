@@ -8,7 +8,7 @@ from dataclasses import dataclass, fields, is_dataclass
 from dataclasses import field as dataclass_field
 from functools import lru_cache, partial
 from itertools import zip_longest
-from typing import TYPE_CHECKING, Literal, TypeAlias, cast
+from typing import TYPE_CHECKING, Any, Literal, TypeAlias, cast
 
 from . import _check
 from .errors import InvalidInput, WrongType
@@ -531,7 +531,7 @@ ConnectionLike: TypeAlias = "Connection | Mapping[str, object]"
 """A connection, or a mapping that :meth:`Connection.of` accepts."""
 
 
-def to_mapping(value: object) -> object:
+def to_mapping(value: object) -> Any:
     """Converts a connection, or a part of it, to the JSON form that :meth:`Connection.of` reads."""
     if isinstance(value, tuple):
         return [to_mapping(item) for item in value]

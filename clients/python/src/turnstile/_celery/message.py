@@ -81,6 +81,7 @@ class Message:
         request = task.request
         self._task = task
         self._receipt: _Receipt | None = None
+        self._has_new_arguments = False
         if _RECEIPT in (request.properties or {}):
             request.properties = dict(request.properties)
             self._receipt = request.properties.pop(_RECEIPT)
@@ -115,17 +116,17 @@ class Message:
             request.args, request.kwargs = unchanged.args, unchanged.kwargs
         else:
             request.args, request.kwargs = self._arguments_of_retry(args, kwargs)
+            self._has_new_arguments = True
         return self._signature(request, queue, options)
 
-    def send(self, signature: Any, asks_base_class: bool, **options: Any) -> None:
+    def send(self, signature: Any, **options: Any) -> None:
         """Sends the result of :meth:`again` or :meth:`retried`.
 
         A base class has already processed the original message. A second ``apply_async`` could
         encode the arguments twice, or drop the message as a duplicate, as celery_once does. So the
-        base class is called only on demand, as for new arguments, and cannot keep the message from
-        being sent.
+        base class is called only for new arguments, and cannot keep the message from being sent.
         """
-        if asks_base_class:
+        if self._has_new_arguments:
             _unsent.add(task_id := signature.id)
             try:
                 signature.apply_async(**options)
