@@ -19,9 +19,10 @@ import pytest
 from harness import BINARY, PATIENCE, environment, until
 from temporalio import activity, client, worker
 from temporalio.client import Client
+from temporalio.exceptions import ApplicationError
 
 from turnstile import Connection, RateLimit, Turnstile
-from turnstile.temporal import TurnstilePlugin
+from turnstile.temporal import DEFERRED_ERROR_TYPE, TurnstilePlugin
 
 from .temporal_workflows import RunAll, RunInChild, Work
 
@@ -42,6 +43,9 @@ class Rig:
     """Whether an attempt that fails makes a last call on the connection ``idle``."""
     hides_policy: bool = False
     """Whether activities get no retry policy, as from a server before 1.28."""
+    on_deferral: Callable[[], Awaitable[object]] | None = None
+    """If set, it is awaited after each deferral, and the next attempt then follows immediately."""
+    deferrals: int = 0
     attempts: list[tuple[str, activity.Info]] = field(default_factory=list)
     calls: list[str] = field(default_factory=list)
     errors: list[BaseException] = field(default_factory=list)
@@ -52,6 +56,16 @@ class Rig:
 
     def connection(self, name: str = "busy") -> Connection:
         return Connection(self.queue, name, rate_limit=self.limit)
+
+    def named(self, name: str, **options: Any) -> Work:
+        """An activity that names the connection ``busy``."""
+        return Work(name, named=self.connection(), **options)
+
+    async def warm_up(self) -> None:
+        """Runs an activity with a call. Before that, a worker has no client to ask for turns."""
+        await (await self.start(Work("warm-up", ["warm-up"]))).result()
+        self.attempts.clear()
+        self.calls.clear()
 
     def pause(self, seconds: float = 600) -> None:
         self.turnstile.penalize(self.connection(), seconds)
@@ -87,12 +101,13 @@ class Rig:
         self,
         plugin: TurnstilePlugin | None = None,
         work: Callable[..., Any] | None = None,
+        threads: int = 100,
         **options: Any,
     ) -> AsyncIterator[worker.Worker]:
         """Runs a worker. ``work`` replaces the rig's own activity."""
         config = self.temporal.config()
         config["interceptors"] = [_Recorder(self)]
-        with ThreadPoolExecutor(1100) as pool:
+        with ThreadPoolExecutor(threads) as pool:
             async with worker.Worker(
                 client.Client(**config),
                 task_queue=self.queue,
@@ -175,6 +190,24 @@ def with_rig(
 with_both_kinds = partial(with_rig, kinds=("async", "threaded"))
 
 
+async def until_pending(
+    handle: client.WorkflowHandle[Any, Any], condition: Callable[[Any], bool]
+) -> Any:
+    """Waits until the server has activities, all of which meet a condition, and returns them."""
+    while True:
+        described = await handle.describe()
+        assert described.close_time is None, "the workflow has ended"
+        pending = described.raw_description.pending_activities
+        if pending and all(map(condition, pending)):
+            return pending
+        await asyncio.sleep(0.1)
+
+
+def is_deferred(pending: Any) -> bool:
+    """Whether the last attempt of a pending activity has ended with a deferral."""
+    return pending.last_failure.application_failure_info.type == DEFERRED_ERROR_TYPE
+
+
 def run_cli(node: str, *arguments: str) -> str:
     """Runs a subcommand of the binary, and returns its output."""
     command = [BINARY, *arguments, "--node", node]
@@ -197,22 +230,32 @@ class _Recorder(client.Interceptor, worker.Interceptor):
     def intercept_activity(
         self, inner: worker.ActivityInboundInterceptor
     ) -> worker.ActivityInboundInterceptor:
-        heartbeats, received = self._rig.heartbeats, self._rig.received
-
-        hidden = {"retry_policy": None} if self._rig.hides_policy else {}
+        rig = self._rig
+        hidden = {"retry_policy": None} if rig.hides_policy else {}
 
         class Outbound(worker.ActivityOutboundInterceptor):
             def info(self) -> activity.Info:
                 return replace(super().info(), **hidden)
 
             def heartbeat(self, *details: Any) -> None:
-                heartbeats.append(details)
+                rig.heartbeats.append(details)
                 super().heartbeat(*details)
 
         class Inbound(worker.ActivityInboundInterceptor):
             def init(self, outbound: worker.ActivityOutboundInterceptor) -> None:
                 info = outbound.info()
-                received.add((info.workflow_id, info.activity_id, info.attempt))
+                rig.received.add((info.workflow_id, info.activity_id, info.attempt))
                 super().init(Outbound(outbound))
+
+            async def execute_activity(self, call: worker.ExecuteActivityInput) -> Any:
+                try:
+                    return await super().execute_activity(call)
+                except ApplicationError as error:
+                    rig.deferrals += error.type == DEFERRED_ERROR_TYPE
+                    if error.type != DEFERRED_ERROR_TYPE or rig.on_deferral is None:
+                        raise
+                    await rig.on_deferral()
+                    soon = timedelta(milliseconds=1)
+                    raise ApplicationError("", type=error.type, next_retry_delay=soon) from None
 
         return Inbound(inner)

@@ -29,11 +29,14 @@ async def serve(temporal: str, platform: str, turnstile: Turnstile) -> None:
         base_url=f"http://{platform}/crm", trust_env=False, verify=False, timeout=60
     )
 
+    def connection_of(work: Work) -> Connection:
+        (name,) = work.connections
+        return Connection("crm", name, rate_limit=limit)
+
     @activity.defn(name="work")
     async def work(work: Work) -> None:
-        (name,) = work.connections
-        connection = Connection("crm", name, rate_limit=limit)
-        response = await turnstile.aio.throttle(connection, lambda: http.get(name))
+        connection = connection_of(work)
+        response = await turnstile.aio.throttle(connection, lambda: http.get(connection.connection))
         print("call", time.monotonic(), work.name, response.status_code, flush=True)
 
     worker = Worker(
@@ -42,7 +45,7 @@ async def serve(temporal: str, platform: str, turnstile: Turnstile) -> None:
         workflows=[RunAll],
         activities=[work],
         max_concurrent_activities=int(os.environ["SLOTS"]),
-        plugins=[TurnstilePlugin()],
+        plugins=[TurnstilePlugin(connection_of=lambda args, _info: connection_of(args[0]))],
         # On a busy machine, the SDK would take the start of many activities for a deadlock.
         debug_mode=True,
     )

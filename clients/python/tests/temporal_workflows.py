@@ -9,6 +9,8 @@ from datetime import timedelta
 from temporalio import workflow
 from temporalio.common import Priority, RetryPolicy
 
+from turnstile import Connection, RateLimit
+
 REPEAT_AFTER = 30
 """A heartbeat timeout after which the server repeats a task that it gave to a stopping worker."""
 
@@ -25,10 +27,11 @@ class Work:
     timeout: float = 86_400
     total_timeout: float | None = None
     heartbeat_timeout: float | None = 86_400
-    """Without one, the activity would keep its slot."""
     attempts: int = 0
     priority_key: int | None = None
     is_local: bool = False
+    named: Connection | None = None
+    """Lets the activity make way."""
 
 
 @workflow.defn
@@ -49,6 +52,22 @@ class RunInChild:
         if workflow.info().continued_run_id is None:
             workflow.continue_as_new(works)
         await workflow.execute_child_workflow(RunAll.run, works)
+
+
+@workflow.defn
+class SyncAccounts:
+    """Creates connections, and passes each to an activity."""
+
+    @workflow.run
+    async def run(self) -> None:
+        limit = RateLimit(10, 1)
+        for connection in (
+            Connection("crm", "urgent", niceness=0, rate_limit=limit),
+            Connection("crm", "garbage", niceness=10, rate_limit=limit),
+            Connection("crm", "unset", rate_limit=limit),
+        ):
+            timeout = timedelta(minutes=1)
+            await workflow.execute_activity("sync", connection, start_to_close_timeout=timeout)
 
 
 def _start(work: Work) -> workflow.ActivityHandle[None]:

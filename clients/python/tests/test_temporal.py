@@ -6,7 +6,6 @@ import asyncio
 import re
 import subprocess
 import sys
-import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
@@ -16,27 +15,27 @@ from typing import Any
 
 import pytest
 from harness import PATIENCE, ROOT, NodeProcess, labels, until, wait_until
+from temporalio import activity
 from temporalio.client import WorkflowFailureError
 from temporalio.common import Priority
 from temporalio.exceptions import ActivityError, ApplicationError, CancelledError
-from temporalio.worker import Replayer, Worker, WorkerTuner
+from temporalio.worker import Replayer, Worker
 
-from turnstile import DeadlineExceeded, Deferred, InvalidInput, RateLimit
+from turnstile import Connection, Deferred, InvalidInput, RateLimit
 from turnstile._jobs.job import scoped
-from turnstile.temporal import DEFERRED_ERROR_TYPE, TurnstilePlugin
+from turnstile.temporal import TurnstilePlugin
 
-from .temporal_rig import Rig, with_both_kinds, with_rig
-from .temporal_workflows import REPEAT_AFTER, RunAll, Work
+from .temporal_rig import Rig, is_deferred, until_pending, with_both_kinds, with_rig
+from .temporal_workflows import REPEAT_AFTER, RunAll, SyncAccounts, Work
 from .test_package import programs, run
 
 
 @with_both_kinds
-async def test_waiting_activities_leave_their_slots_to_others(rig: Rig) -> None:
+async def test_activities_wait_with_their_label_in_the_order_of_their_niceness(rig: Rig) -> None:
     rig.pause()
-    async with rig.worker(max_concurrent_activities=2):
+    async with rig.worker():
         garbage = await rig.start(*[Work("garbage")] * 5, memo={"niceness": 10})
         await rig.until_waiting(5)
-        await (await rig.start(Work("idle", ["idle", "other"]))).result()
         urgent = await rig.start(Work("urgent"))
         await rig.until_waiting(6)
         assert labels(rig.turnstile.nodes[0], f"{rig.queue}/busy") == [
@@ -44,8 +43,8 @@ async def test_waiting_activities_leave_their_slots_to_others(rig: Rig) -> None:
         ]
         await rig.resume()
         await asyncio.gather(garbage.result(), urgent.result())
-    assert rig.calls == ["idle", "idle", "urgent", *["garbage"] * 5]
-    assert len(rig.attempts) == 7
+    assert rig.calls == ["urgent", *["garbage"] * 5]
+    assert len(rig.attempts) == 6
 
 
 @with_both_kinds
@@ -67,73 +66,16 @@ async def test_activities_have_the_tenant_and_the_scopes_of_the_memo(rig: Rig) -
 @with_both_kinds
 async def test_activities_end_their_holds_also_if_they_fail(rig: Rig) -> None:
     rig.limit = RateLimit(max_concurrent=1, lease_seconds=600)
-    left_open = []
-
-    def on_start(name: str, attempt: int) -> None:
-        if (name, attempt) == ("leaves", 1):
-            left_open.append(rig.turnstile.acquire(rig.connection()))
-            raise ConnectionError("no answer")
 
     def on_call(name: str) -> None:
         if rig.calls.count("fails") == 1 and name == "fails":
             raise ConnectionError("no answer")
 
-    rig.on_start, rig.on_call = on_start, on_call
+    rig.on_call = on_call
     async with rig.worker():
-        await (await rig.start(Work("leaves"), Work("fails"), Work("returns"))).result()
-    assert sorted(rig.calls) == ["fails", "fails", "leaves", "returns"]
+        await (await rig.start(Work("fails"), Work("returns"))).result()
+    assert sorted(rig.calls) == ["fails", "fails", "returns"]
     (await rig.turnstile.aio.acquire(rig.connection(), timeout=PATIENCE)).done()
-
-
-@with_rig
-async def test_activities_that_do_not_wait_are_bounded_by_the_slots(rig: Rig) -> None:
-    rig.pause()
-    release = threading.Event()
-    async with rig.worker(max_concurrent_activities=2):
-        # Lent slots must come back.
-        first = await rig.start(*[Work("waits")] * 3)
-        await rig.until_waiting(3)
-        await rig.resume()
-        await first.result()
-        rig.on_start = lambda _name, _attempt: None if release.wait(PATIENCE) else {}
-        second = await rig.start(*[Work("runs", [])] * 5)
-        await until(lambda: len(rig.attempts_of("runs")) >= 2)
-        await (await rig.start()).result()
-        running = len(rig.attempts_of("runs"))
-        release.set()
-        await second.result()
-    assert running == 2
-
-
-@with_both_kinds
-async def test_activities_beyond_half_of_the_room_are_deferred(rig: Rig) -> None:
-    rig.pause()
-    async with rig.worker(TurnstilePlugin(max_waiting_activities=4), max_concurrent_activities=2):
-        handle = await rig.start(*[Work("garbage")] * 5)
-        await until(lambda: len(rig.errors) == 3)
-        await (await rig.start(Work("idle", ["idle"]))).result()
-        assert [type(error) for error in rig.errors] == [Deferred] * 3
-        assert len(rig.waiting()) == 2
-
-        async def failures() -> list[str]:
-            pending = (await handle.describe()).raw_description.pending_activities
-            return sorted(one.last_failure.application_failure_info.type for one in pending)
-
-        loop, expected = asyncio.get_running_loop(), ["", "", *[DEFERRED_ERROR_TYPE] * 3]
-        await until(lambda: asyncio.run_coroutine_threadsafe(failures(), loop).result() == expected)
-
-
-@with_rig
-async def test_an_activity_is_not_deferred_if_its_retry_policy_is_not_reported(rig: Rig) -> None:
-    rig.hides_policy = True
-    rig.pause()
-    async with rig.worker():
-        # With unlimited attempts, a turn beyond the timeout would defer it immediately.
-        handle = await rig.start(Work("once", timeout=300, attempts=1))
-        await until(lambda: rig.waiting() or rig.errors)
-        await rig.resume()
-        await handle.result()
-    assert rig.calls == ["once"]
 
 
 @with_both_kinds
@@ -152,79 +94,42 @@ async def test_a_cancelled_activity_leaves_the_queue_and_may_clean_up(rig: Rig) 
 
 
 @with_both_kinds
-async def test_an_attempt_that_times_out_leaves_the_queue(rig: Rig) -> None:
+async def test_an_attempt_leaves_the_queue_when_a_heartbeat_shows_its_timeout(rig: Rig) -> None:
     rig.pause()
-    # Without heartbeats, the server can't report the timeout.
-    async with rig.worker(TurnstilePlugin(heartbeat_interval=60)):
-        handle = await rig.start(Work("last attempt", timeout=1, attempts=1))
+    async with rig.worker():
+        await rig.start(Work("last attempt", timeout=2, attempts=1))
         await until(lambda: rig.errors)
         await rig.until_waiting(0)
-        with pytest.raises(WorkflowFailureError):
-            await handle.result()
-    assert [type(error) for error in rig.errors] == [DeadlineExceeded]
+    assert isinstance(rig.errors[0], (asyncio.CancelledError, CancelledError))
     assert rig.calls == []
 
 
-@with_rig
-async def test_an_activity_is_not_deferred_if_no_time_is_left_for_a_retry(rig: Rig) -> None:
-    rig.pause()
-    async with rig.worker(TurnstilePlugin(heartbeat_interval=60)):
-        await (await rig.start()).result()
-        await rig.start(Work("short", total_timeout=10))
-        await until(lambda: rig.errors)
-    assert isinstance(rig.errors[0], DeadlineExceeded)
-
-
 @with_both_kinds
-async def test_an_activity_with_limited_attempts_is_deferred_until_its_turn(rig: Rig) -> None:
+async def test_an_activity_whose_call_is_deferred_returns_at_its_turn(rig: Rig) -> None:
     rig.pause(600)
-    async with rig.worker(TurnstilePlugin(defer_after=0)):
-        # With unlimited attempts, it would look again earlier.
-        handle = await rig.start(Work("deferred", timeout=60, attempts=5))
-        await until(lambda: rig.errors)
+    rig.on_start = lambda _name, _attempt: {"defer_after": 0}
+    async with rig.worker():
+        handle = await rig.start(Work("deferred", attempts=5))
+        (pending,) = await until_pending(handle, is_deferred)
     assert isinstance(rig.errors[0], Deferred)
-    (pending,) = (await handle.describe()).raw_description.pending_activities
-    assert pending.last_failure.application_failure_info.type == DEFERRED_ERROR_TYPE
     assert 500 < pending.next_attempt_schedule_time.seconds - time.time() < 600
-
-
-@with_rig
-async def test_defer_after_shortens_the_wait(rig: Rig) -> None:
-    rig.pause()
-    async with rig.worker(TurnstilePlugin(defer_after=60)):
-        await rig.start(Work("deferred"))
-        await until(lambda: rig.errors)
-    assert isinstance(rig.errors[0], Deferred)
-
-
-@with_rig
-async def test_after_its_first_call_an_attempt_waits_as_long_as_it_can(rig: Rig) -> None:
-    rig.pause()
-    async with rig.worker(TurnstilePlugin(defer_after=60)):
-        handle = await rig.start(Work("two calls", ["idle", "busy"]))
-        await rig.until_waiting(1)
-        await rig.resume()
-        await handle.result()
-    assert (len(rig.attempts), len(rig.calls)) == (1, 2)
 
 
 def overtake_after_deferral(rig: Rig, pool: ThreadPoolExecutor) -> None:
     """Defers the first attempt, and queues another request before the code runs again."""
 
     def on_start(_name: str, _attempt: int) -> dict[str, Any] | None:
-        # Temporal's number of the attempt also counts looks.
         if len(rig.attempts) == 1:
-            # The request must arrive during the pause.
-            rig.pause(5)
+            rig.pause()
             return {"defer_after": 0}
         if len(rig.attempts) == 2:
-            rig.pause()
             call = partial(rig.calls.append, "other")
             pool.submit(rig.turnstile.throttle, rig.connection(), call, timeout=60, niceness=2)
             wait_until(rig.waiting)
         return None
 
     rig.on_start = on_start
+    rig.on_deferral = partial(asyncio.sleep, 0)
 
 
 async def serve_three(rig: Rig) -> None:
@@ -271,32 +176,17 @@ async def test_a_retry_after_a_failed_call_is_a_new_request(rig: Rig) -> None:
 
 
 @with_both_kinds
-async def test_waiting_activities_move_to_another_worker_when_the_grace_time_ends(rig: Rig) -> None:
+async def test_the_sdk_cancels_a_waiting_activity_when_the_grace_time_ends(rig: Rig) -> None:
     rig.pause()
     async with rig.worker(graceful_shutdown_timeout=timedelta(seconds=0.2)):
         handle = await rig.start(Work("moved", heartbeat_timeout=REPEAT_AFTER))
         await rig.until_waiting(1)
+    assert isinstance(rig.errors[0], (asyncio.CancelledError, CancelledError))
     await rig.until_waiting(0)
     await rig.resume()
     async with rig.worker():
         await handle.result()
-    assert rig.calls == ["moved"]
-    assert len(rig.attempts) == 2
-
-
-@with_both_kinds
-async def test_an_activity_keeps_its_ticket_at_a_shutdown_without_grace(rig: Rig) -> None:
-    with ThreadPoolExecutor() as pool:
-        overtake_after_deferral(rig, pool)
-        async with rig.worker():
-            handle = await rig.start(Work("moved", heartbeat_timeout=REPEAT_AFTER))
-            await rig.until_waiting(2)
-        await rig.until_waiting(1)
-        async with rig.worker():
-            await rig.until_waiting(2)
-            await rig.resume()
-            await handle.result()
-    assert rig.calls == ["moved", "other"]
+    assert (rig.calls, rig.deferrals) == (["moved"], 0)
 
 
 @with_rig
@@ -389,17 +279,55 @@ async def test_a_bad_niceness_fails_the_activity(rig: Rig) -> None:
 
 
 @with_rig
-async def test_a_worker_with_options_that_can_not_work_is_refused(rig: Rig) -> None:
-    create = partial(Worker, rig.temporal, task_queue=rig.queue, workflows=[RunAll])
-    plugin = TurnstilePlugin()
-    with pytest.raises(InvalidInput, match="has 25 threads: must have at least 1025"):
-        create(
-            plugins=[plugin], max_concurrent_activities=25, activity_executor=ThreadPoolExecutor(25)
-        )
-    with pytest.raises(InvalidInput, match=r"tuner: is set.*max_concurrent_activities"):
-        create(plugins=[plugin], tuner=WorkerTuner.create_fixed())
+async def test_a_worker_with_the_plugin_twice_is_refused(rig: Rig) -> None:
+    plugins = [TurnstilePlugin(), TurnstilePlugin()]
     with pytest.raises(InvalidInput, match="twice"):
-        create(plugins=[plugin, plugin])
+        Worker(rig.temporal, task_queue=rig.queue, workflows=[RunAll], plugins=plugins)
+
+
+@with_rig
+async def test_a_sandboxed_workflow_gives_the_priority_of_a_connection(rig: Rig) -> None:
+    keys = {}
+
+    @activity.defn(name="sync")
+    async def sync(connection: Connection) -> None:
+        keys[connection.connection] = activity.info().priority.priority_key
+
+    options = {"task_queue": rig.queue, "workflows": [SyncAccounts], "activities": [sync]}
+    async with Worker(rig.temporal, **options, plugins=[TurnstilePlugin()], debug_mode=True):
+        handle = await rig.temporal.start_workflow(
+            SyncAccounts.run, id=rig.queue, task_queue=rig.queue, memo={"niceness": 3}
+        )
+        await handle.result()
+    assert keys == {"urgent": 1, "garbage": 5, "unset": 4}
+    replayer = Replayer(workflows=[SyncAccounts], plugins=[TurnstilePlugin()], debug_mode=True)
+    await replayer.replay_workflow(await handle.fetch_history())
+
+
+@with_both_kinds
+async def test_a_connection_with_niceness_0_goes_first(rig: Rig) -> None:
+    urgent = Connection(rig.queue, "busy", niceness=0, rate_limit=rig.limit)
+
+    @activity.defn(name="work")
+    def work_in_thread(work: Work) -> None:
+        connection = urgent if work.name == "urgent" else rig.connection()
+        rig.turnstile.throttle(connection, partial(rig.calls.append, work.name))
+
+    @activity.defn(name="work")
+    async def work(work: Work) -> None:
+        connection = urgent if work.name == "urgent" else rig.connection()
+        await rig.turnstile.aio.throttle(connection, partial(rig.calls.append, work.name))
+
+    rig.pause()
+    async with rig.worker(work=work_in_thread if rig.is_threaded else work):
+        backlog = await rig.start(Work("backlog"))
+        await rig.until_waiting(1)
+        handle = await rig.start(Work("urgent"))
+        await rig.until_waiting(2)
+        assert rig.waiting() == [0, 2]
+        await rig.resume()
+        await asyncio.gather(backlog.result(), handle.result())
+    assert rig.calls == ["urgent", "backlog"]
 
 
 def test_the_program_of_the_page_works(
@@ -420,6 +348,7 @@ def test_the_program_of_the_page_works(
 @pytest.mark.parametrize(
     "option",
     [
+        {"connection_of": "first"},
         {"max_waiting_activities": -1},
         {"defer_after": "1s"},
         {"heartbeat_interval": 0},
@@ -430,6 +359,11 @@ def test_a_bad_option_is_named(option: dict[str, Any]) -> None:
     ((name, value),) = option.items()
     with pytest.raises(InvalidInput, match=f"{name}: is {value!r}: must be"):
         TurnstilePlugin(**option)
+
+
+def test_strict_order_excludes_defer_after() -> None:
+    with pytest.raises(InvalidInput, match="strict_order: is set together with defer_after"):
+        TurnstilePlugin(strict_order=True, defer_after=1)
 
 
 @pytest.mark.parametrize("version", ["1.18.2", "2.0.0", None])

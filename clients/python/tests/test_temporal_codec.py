@@ -7,24 +7,22 @@ import base64
 import dataclasses
 import logging
 from collections.abc import Sequence
-from concurrent.futures import ThreadPoolExecutor
 from unittest.mock import patch
 
 import pytest
-from harness import PATIENCE, until
+from harness import PATIENCE
 from temporalio.api.common.v1 import Payload
 from temporalio.client import Client, WorkflowFailureError
 from temporalio.common import HeaderCodecBehavior
 from temporalio.converter import DataConverter, PayloadCodec
 from temporalio.worker import Replayer, UnsandboxedWorkflowRunner
 
-from turnstile import InvalidInput, Turnstile
+from turnstile import Turnstile
 from turnstile._jobs.job import scoped
 from turnstile.temporal import TurnstilePlugin
-from turnstile.temporal._attempt import _has_cancel_exception
 from turnstile.temporal._codec import HeaderCodec
 
-from .temporal_rig import Rig, with_rig
+from .temporal_rig import Rig, is_deferred, until_pending, with_rig
 from .temporal_workflows import RunAll, Work
 
 TENANT = "tenant-initech"
@@ -95,9 +93,10 @@ def test_a_history_does_not_name_the_tenant(
 async def test_failures_do_not_name_the_tenant(rig: Rig) -> None:
     use_codec(rig)
     rig.turnstile.penalize(scoped(rig.connection(), [{"name": TENANT}]), 600)
+    rig.on_start = lambda _name, _attempt: {"defer_after": 0}
     async with rig.worker():
-        deferred = await rig.start(Work("deferred", timeout=300), memo=memo_of(rig))
-        await until(lambda: rig.errors)
+        deferred = await rig.start(Work("deferred"), memo=memo_of(rig))
+        await until_pending(deferred, is_deferred)
         bad = await rig.start(Work("bad"), memo={"turnstileScoping": {"fairnessWeight": TENANT}})
         with pytest.raises(WorkflowFailureError) as raised:
             await bad.result()
@@ -132,12 +131,3 @@ async def test_without_the_private_hook_the_plugin_warns_and_tenants_still_arriv
             await (await rig.start(Work("a", []), memo=memo_of(rig))).result()
     assert seen == [TENANT]
     assert "header_codec_behavior" in str(warning.call_args_list)
-
-
-def test_the_other_private_attributes_have_defaults() -> None:
-    assert _has_cancel_exception(object())
-    pool = ThreadPoolExecutor(1)
-    with pytest.raises(InvalidInput):
-        TurnstilePlugin()._check_threads(pool, 2)
-    del pool._max_workers
-    TurnstilePlugin()._check_threads(pool, 2)

@@ -66,7 +66,6 @@ class Plan:
     activity: str
     account: Account
     count: int = 1
-    timeout: float = 86_400
     heartbeat_timeout: float = REPEAT_AFTER
     task_queue: str | None = None
 
@@ -79,7 +78,7 @@ class Sync:
             workflow.execute_activity,
             plan.activity,
             task_queue=plan.task_queue,
-            start_to_close_timeout=timedelta(seconds=plan.timeout),
+            start_to_close_timeout=timedelta(days=1),
             heartbeat_timeout=timedelta(seconds=plan.heartbeat_timeout),
             retry_policy=RetryPolicy(timedelta(milliseconds=100)),
             cancellation_type=workflow.ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
@@ -198,16 +197,19 @@ async def serve(temporal: str, queue: str, node: str | None = None) -> None:
     loop.set_default_executor(ThreadPoolExecutor(2 * SLOTS))
     connectors = Connectors(Turnstile([node]) if node else None)
     names = [name for name in vars(Connectors) if name != "get" and not name.startswith("_")]
+    plugin = TurnstilePlugin(
+        connection_of=lambda args, _info: args[0].connection(), heartbeat_interval=0.2
+    )
     async with Worker(
         await Client.connect(temporal),
         task_queue=queue,
         workflows=[Sync],
         activities=[getattr(connectors, name) for name in names],
-        activity_executor=ThreadPoolExecutor(1100),
+        activity_executor=ThreadPoolExecutor(SLOTS),
         max_concurrent_activities=SLOTS,
         max_heartbeat_throttle_interval=timedelta(seconds=0.2),
         graceful_shutdown_timeout=timedelta(hours=1),
-        plugins=[TurnstilePlugin(heartbeat_interval=0.2)] if node else [],
+        plugins=[plugin] if node else [],
         workflow_runner=UnsandboxedWorkflowRunner(),
         # On a busy machine, the SDK would take the start of many activities for a deadlock.
         debug_mode=True,

@@ -21,12 +21,9 @@ from typing import Any
 
 import pytest
 from harness import IS_LONG, NodeProcess, environment, labels, until
-from temporalio.api.common.v1 import WorkflowExecution
-from temporalio.api.workflowservice.v1 import PauseActivityRequest, UnpauseActivityRequest
 from temporalio.client import Client, WorkflowFailureError, WorkflowHandle
 
 from turnstile import Turnstile
-from turnstile.temporal import DEFERRED_ERROR_TYPE
 
 from ..temporal_rig import run_cli
 from .support import (
@@ -105,27 +102,6 @@ class Run:
         if self.side.turnstile:
             await asyncio.to_thread(run_cli, self.side.turnstile.nodes[0], "resume", self._name)
 
-    async def end_deferral(self, handle: WorkflowHandle[Any, Any]) -> None:
-        """Waits until the activity is deferred, and skips the time until its next attempt."""
-        if not self.side.turnstile:
-            return
-        while True:
-            described = await handle.describe()
-            assert described.close_time is None, "the activity has completed without its calls"
-            pending = described.raw_description.pending_activities
-            failures = [it.last_failure.application_failure_info.type for it in pending]
-            if failures == [DEFERRED_ERROR_TYPE]:
-                break
-            await asyncio.sleep(0.2)
-        await self.resume()
-        target = {
-            "namespace": self.client.namespace,
-            "execution": WorkflowExecution(workflow_id=handle.id),
-            "id": pending[0].activity_id,
-        }
-        await self.client.workflow_service.pause_activity(PauseActivityRequest(**target))
-        await self.client.workflow_service.unpause_activity(UnpauseActivityRequest(**target))
-
     async def until_waiting(self) -> None:
         if self.side.turnstile:
             node = self.side.turnstile.nodes[0]
@@ -169,20 +145,22 @@ def run_on(sides: list[Side], scenario: Scenario) -> list[Outcome]:
         return list(pool.map(run_side, sides))
 
 
-def deferred_midway(activity: str) -> Scenario:
-    """After the second call, the connection is paused for longer than an attempt may take."""
+def held_up_midway(activity: str) -> Scenario:
+    """After the second call, the connection is paused until the activity waits."""
 
     async def scenario(run: Run) -> object:
         run.at_call(2, lambda: run.pause(3600))
-        handle = await run.start(activity, timeout=600)
-        await run.end_deferral(handle)
+        handle = await run.start(activity)
+        await run.until_calls(2)
+        await run.until_waiting()
+        await run.resume()
         (result,) = await handle.result()
         return result
 
     return scenario
 
 
-DEFERRED = {
+HELD_UP = {
     "paginate": 2 * PAGES,
     "paginate_in_thread": 2 * PAGES,
     "skip_failed_items": ITEMS,
@@ -241,17 +219,17 @@ async def killed(run: Run) -> object:
 @pytest.fixture(scope="module")
 def outcomes(sides: list[Side]) -> Iterator[dict[str, Future[list[Outcome]]]]:
     """The scenarios that mostly wait. They run concurrently."""
-    scenarios = {activity: deferred_midway(activity) for activity in DEFERRED}
+    scenarios = {activity: held_up_midway(activity) for activity in HELD_UP}
     scenarios |= {it.__name__: it for it in (cancelled, deployed, killed)}
     with ThreadPoolExecutor(len(scenarios)) as pool:
         yield {name: pool.submit(run_on, sides, it) for name, it in scenarios.items()}
 
 
-@pytest.mark.parametrize("activity", DEFERRED)
-def test_a_deferral_midway_loses_nothing(outcomes, activity: str) -> None:
+@pytest.mark.parametrize("activity", HELD_UP)
+def test_a_wait_midway_loses_nothing(outcomes, activity: str) -> None:
     without, throttled = outcomes[activity].result()
-    assert len(without.result) == DEFERRED[activity]
-    assert_same(without, throttled, reruns=True)
+    assert len(without.result) == HELD_UP[activity]
+    assert_same(without, throttled)
 
 
 def test_a_cancelled_activity_cleans_up(outcomes) -> None:
@@ -302,7 +280,7 @@ def test_a_fan_out_runs_although_no_slot_is_free_at_its_start(sides: list[Side])
 
     without, throttled = run_on(sides, scenario)
     assert len(set(without.calls)) == 1 + 5 * shards
-    assert_same(without, throttled, reruns=True)
+    assert_same(without, throttled)
 
 
 def test_frequent_heartbeats_do_not_freeze_a_worker(sides: list[Side]) -> None:
@@ -314,4 +292,4 @@ def test_frequent_heartbeats_do_not_freeze_a_worker(sides: list[Side]) -> None:
 
     without, throttled = run_on(sides, scenario)
     assert len(without.result) == count
-    assert_same(without, throttled, reruns=True)
+    assert_same(without, throttled)
