@@ -11,10 +11,11 @@ import time
 from typing import Any
 
 from celery import Celery
+from celery.signals import before_task_publish
 from kombu import Exchange, Queue
 from redis import Redis
 
-from turnstile import Turnstile
+from turnstile import Connection, RateLimit, Turnstile
 from turnstile.celery import TurnstileTask
 
 URL = os.environ["REDIS_URL"]
@@ -27,7 +28,7 @@ if kind := settings.pop("exchange_type", None):
         Queue("celery", Exchange("work", kind), "a.b", queue_arguments=arguments)
     ]
 app.conf.update(settings)
-# A worker with one slot defers its tasks only if this is set.
+# A worker with one slot lets its tasks make way only if this is set.
 app.Task.defer_after = 0
 client = Turnstile()
 log = Redis.from_url(URL)
@@ -37,6 +38,16 @@ def note(task: Any, kind: str) -> None:
     request = task.request
     event = {"kind": kind, "id": request.id, "at": time.monotonic(), "headers": request.headers}
     log.rpush("events", json.dumps(event | request.delivery_info, default=repr))
+
+
+@before_task_publish.connect
+def note_return(headers: dict[str, Any], **_: object) -> None:
+    log.rpush("events", json.dumps({"kind": "deferred", "id": headers["id"]}))
+
+
+@app.task(name="ready")
+def ready() -> None:
+    client.acquire(Connection("celery", "ready", rate_limit=RateLimit(1000, 1))).done()
 
 
 def call(task: Any, connection: dict[str, object]) -> str:

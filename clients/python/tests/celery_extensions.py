@@ -1,7 +1,7 @@
 """Tasks of a worker that also uses Sentry and celery_once."""
 
 import sentry_sdk
-from celery_jobs import QUICK, URL, app, call, log
+from celery_jobs import QUICK, UNNAMED, URL, app, call, log
 from celery_once import QueueOnce
 from sentry_sdk.integrations.celery import CeleryIntegration
 
@@ -35,23 +35,27 @@ class OursLast(QueueOnce, TurnstileTask):
 
 def resume(task, connection, page=0):
     try:
-        return call(connection), page
+        return call(connection, defer_after=0), page
     except Deferred as error:
         raise task.retry(args=[connection, 1], exc=error) from None
 
 
 for base, graceful in (OursFirst, True), (OursLast, False):
-    options = {"base": base, "once": {"graceful": graceful}, **QUICK}
+    options = {"base": base, "once": {"graceful": graceful}, "defer_after": 0, **QUICK}
     app.task(name=f"call {base.__name__}", **options)(call)
-    app.task(name=f"resume {base.__name__}", bind=True, **options)(resume)
+    app.task(name=f"resume {base.__name__}", bind=True, **options, **UNNAMED)(resume)
 
 
-@app.task(name="send")
+@app.task(name="send", **UNNAMED)
 def send(name, connection):
     return app.tasks[name].delay(connection).id
 
 
-@app.task(name="report", **QUICK)
+def connection_of(_task, _before, connection=None):
+    return connection
+
+
+@app.task(name="report", connection_of=connection_of, **QUICK)
 def report(before, *connections):
     call(*connections)
     job = current_job()

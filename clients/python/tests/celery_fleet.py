@@ -61,10 +61,9 @@ class Fleet(Jobs):
         send_later(self.app, signature, delay)
         return task, due
 
-    def await_deferral(self, task: str) -> None:
-        """Waits until a task has the state ``RETRY``."""
-        key = f"celery-task-meta-{task}"
-        wait_until(lambda: b'"RETRY"' in (self.store.get(key) or b""), 60, "a deferral")
+    def show_client(self) -> None:
+        """Makes a call in the only worker, which can ask for a task's turn from then on."""
+        self.result(self.send("ready"))
 
 
 @contextmanager

@@ -2,34 +2,24 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
-
 from celery import Task, chain, chord, group
-from celery.exceptions import Ignore, Reject, SoftTimeLimitExceeded
-from celery.signals import task_postrun
-from celery_jobs import QUICK, app, client, log, note, note_run
+from celery_jobs import QUICK, UNNAMED, app, client, log, note, note_run
 
-import turnstile
 from turnstile import Deferred
 from turnstile._jobs.job import current_job
 
 app.conf.accept_content = ["json", "pickle"]
 app.conf.task_routes = {"routed": {"exchange": "other", "routing_key": "elsewhere"}}
 
-ONCE = {"bind": True, "max_retries": 0, **QUICK}
-
-
-@task_postrun.connect
-def note_state(task_id, state, **_):
-    log.hset("states", task_id, str(state))
+ONCE = {"bind": True, "max_retries": 0, **QUICK, **UNNAMED}
 
 
 def fetch(connection, item=None, **options):
-    client.throttle(connection, lambda: note("call", item=item), **options)
+    client.throttle(connection, lambda: note("call", item=item), defer_after=0, **options)
     return item
 
 
-@app.task(name="consume", bind=True)
+@app.task(name="consume", bind=True, **UNNAMED)
 def consume(self, connection, items, state, is_retried=False):
     """Changes its arguments and its request before its call."""
     state["taken"] = items.pop()
@@ -68,63 +58,28 @@ def unsendable(self, connection):
         raise self.retry(args=[{"a set"}], exc=error) from None
 
 
-@app.task(name="patient_without_limit", defer_after=3000, **QUICK)
-def patient_without_limit(connection):
-    return fetch(connection, "response")
-
-
-@app.task(name="bounded", soft_time_limit=6)
-def bounded(connection):
-    note_run()
-    with suppress(SoftTimeLimitExceeded):
-        return fetch(connection, "response", max_wait=3000)
-
-
-@app.task(name="handling", **ONCE)
-def handling(self, connection, handler, items=("a",), done=()):
-    """Fetches items. ``handler`` names what it does with an error."""
-    note_run()
-    done = list(done)
-    for item in items:
-        try:
-            done.append(fetch(connection, item))
-        except Exception as error:
-            if handler == "fail":
-                raise ValueError("no answer") from None
-            if handler == "retry":
-                raise self.retry(exc=ValueError("no answer"), countdown=3000) from None
-            if handler == "reject":
-                raise Reject(error, requeue=False) from None
-            if handler == "ignore":
-                raise Ignore from None
-            if handler == "dismiss":
-                done.append(turnstile.dismiss_deferral(error))
-    if handler == "replace":
-        return self.replace(app.signature("echo", [done]))
-    if handler == "continue" and items:
-        raise self.retry(args=[connection, handler, [], done], countdown=0, max_retries=1)
-    return done
-
-
-@app.task(name="closed", **ONCE)
-def closed(self, connection):
-    client = turnstile.Turnstile()
-    client.close()
-    with suppress(turnstile.Closed):
-        client.acquire(connection)
-
-
-@app.task(name="expecting", **QUICK)
+@app.task(name="expecting", **QUICK, **UNNAMED)
 def expecting(connection, is_caught):
     try:
-        return fetch(connection, "response", defer_after=0)
+        return fetch(connection, "response")
     except Deferred:
         if is_caught:
             return "handled"
         raise
 
 
-@app.task(name="cleaning_up", bind=True, **QUICK)
+@app.task(name="retrying_twice", **ONCE)
+def retrying_twice(self, connection, progress="start"):
+    try:
+        try:
+            return fetch(connection, progress)
+        except Deferred as error:
+            raise self.retry(args=[connection, "middle"], exc=error) from None
+    except Exception as error:
+        raise self.retry(exc=error) from None
+
+
+@app.task(name="cleaning_up", bind=True, **QUICK, **UNNAMED)
 def cleaning_up(self, connection):
     note_run()
     if self.request.retries:

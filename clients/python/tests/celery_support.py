@@ -194,5 +194,5 @@ def running_jobs(
         Celery(broker=url, set_as_current=False) as app,
     ):
         jobs = Jobs(app, store)
-        assert jobs.result(jobs.send("echo", "ready")) == "ready"
+        assert jobs.result(jobs.send("ready")) == "ready"
         yield jobs

@@ -19,7 +19,7 @@ from .recorder import install_manual_time
 
 # The search for doctests would import them.
 collect_ignore = ["celery_app.py", "celery_jobs.py", "celery_reruns.py", "forked_app.py"]
-collect_ignore += ["celery_lanes.py", "celery_brokers.py", "celery_extensions.py"]
+collect_ignore += ["celery_door.py", "celery_brokers.py", "celery_extensions.py"]
 # The differential suite is a stage of its own: `pytest tests/same_result`.
 collect_ignore += ["same_result"]
 
@@ -29,11 +29,11 @@ sys.dont_write_bytecode = False
 
 _GROUPS = {
     "test_temporal.py": "temporal",
-    "test_temporal_interruptions.py": "temporal",
+    "test_temporal_waits.py": "temporal",
     "test_temporal_codec.py": "temporal",
     "test_temporal_backlog.py": "temporal",
-    "test_temporal_lanes.py": "temporal",
-    "test_celery_lanes.py": "lanes",
+    "test_temporal_door.py": "temporal",
+    "test_celery_door.py": "door",
     "test_celery.py": "celery",
     "test_celery_extensions.py": "extensions",
     "test_package.py": "package",

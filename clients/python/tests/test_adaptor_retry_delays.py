@@ -7,14 +7,12 @@ from email.utils import formatdate
 
 import pytest
 import requests
-from harness import wait_until
 from urllib3 import Retry
 from urllib3.exceptions import InvalidHeader
 
 from turnstile import BoundReached, Connection, NotNow, RateLimit, Scope, Unavailable
 from turnstile.testing import FakeTurnstile
 
-from .celery_support import running_jobs
 from .http_answers import Answer
 from .http_platform import Requests, check_used, hourly
 
@@ -196,60 +194,3 @@ def test_a_queue_that_is_full_during_the_delay_fails_no_retry(platform, sleeps):
 
     platform.answers.append(refusal())
     assert get(Full(), platform).status_code == 200
-
-
-TASKS = """
-import os
-import time
-
-import requests
-from celery import Celery
-from urllib3 import Retry
-
-from turnstile import Connection
-from turnstile import RateLimit
-from turnstile import Turnstile
-from turnstile._celery import pool
-from turnstile.adaptors.requests import ThrottlingAdapter
-from turnstile.celery import TurnstileTask
-
-URL = os.environ["REDIS_URL"]
-app, client = Celery("tests", broker=URL, backend=URL, task_cls=TurnstileTask), Turnstile()
-keeps = pool.Occupant.may_wait_between_calls
-
-
-def keeps_on_a_busy_machine(*arguments):
-    "The process loses the CPU after it has counted the waiting tasks."
-    has_capacity = keeps(*arguments)
-    time.sleep(0.3)
-    return has_capacity
-
-
-pool.Occupant.may_wait_between_calls = keeps_on_a_busy_machine
-
-
-@app.task(name="echo")
-def echo(value):
-    return value
-
-
-@app.task(name="get", defer_eagerly=True)
-def get(url, name):
-    connection = Connection("test", name, rate_limit=RateLimit(10, 3600))
-    with requests.Session() as session:
-        session.mount("http://", ThrottlingAdapter(client, connection, max_retries=Retry(1)))
-        return session.get(url, timeout=60).status_code
-"""
-
-
-def test_with_defer_eagerly_another_task_gets_a_worker_while_all_are_refused(
-    shared_node, platform, name, tmp_path
-):
-    (tmp_path / "refused_jobs.py").write_text(TASKS)
-    platform.answers += [refusal("3000")] * 2
-    with running_jobs(tmp_path, [shared_node.address], 2, "refused_jobs") as jobs:
-        for account in "ab":
-            jobs.send("get", platform.url, name + account)
-        wait_until(lambda: len(platform.seen) == 2 and not platform.answers, what="the refusals")
-        assert jobs.result(jobs.send("get", platform.url, name)) == 200
-        assert len(platform.seen) == 3

@@ -16,14 +16,9 @@ from celery import Celery
 from turnstile import Turnstile
 from turnstile.celery import TurnstileTask
 
-url, client, kept = os.environ["REDIS_URL"], Turnstile(), []
+url, client = os.environ["REDIS_URL"], Turnstile()
 app = Celery("holds", broker=url, backend=url, task_cls=TurnstileTask)
 app.conf.worker_max_tasks_per_child = 1
-
-@app.task(name="fail")
-def fail(connection):
-    kept.append(client.acquire(connection, max_wait=60))
-    raise ValueError("failed")
 
 @app.task(name="call")
 def call(connection):
@@ -42,7 +37,6 @@ def test_tasks_end_their_holds_although_their_processes_exit(shared_node, client
         Celery(broker=url, set_as_current=False) as app,
     ):
         jobs = Jobs(app, store)
-        assert jobs.result(jobs.send("fail", connection), "FAILURE")["exc_type"] == "ValueError"
         tasks = [jobs.send("call", connection) for _ in range(3)]
         assert [jobs.result(task) for task in tasks] == ["response"] * 3
         check_free(client, places(name))

@@ -64,11 +64,12 @@ def test_deferred_tasks_do_not_block_a_worker_and_return_as_they_came(
         exchange, arguments = Exchange("work", exchange_type), {"x-queue-type": queue_type}
         fleet.app.conf.task_queues = [Queue("celery", exchange, "a.b", queue_arguments=arguments)]
     worker = fleet.start(**settings)
+    fleet.show_client()
 
     client.acquire(limited(name))
     for _ in range(20):
         fleet.send("call", limited(name))
-    wait_until(lambda: len({run["id"] for run in fleet.events("run")}) == 20, 30, "all first runs")
+    wait_until(lambda: len({it["id"] for it in fleet.events("deferred")}) == 20, 30, "all tasks")
     assert fleet.result(fleet.send("call", limited(name + "-idle"))) == "response"
 
     blocker = client.acquire(limited(name + "-short"))
@@ -78,8 +79,10 @@ def test_deferred_tasks_do_not_block_a_worker_and_return_as_they_came(
     wait_until(lambda: worker.log.read_text().count(received) >= 3, 30, "two returns")
     blocker.give_back()
     assert fleet.result(task) == "response"
-    first, last = fleet.events("run", task)[0], fleet.events("call", task)[0]
-    assert first | {"kind": "call", "at": last["at"]} == last
+    direct = fleet.send("quick", limited(name + "-free"), priority=7, headers={"trace": "abc"})
+    fleet.result(direct)
+    (expected,), (returned,) = fleet.events("run", direct), fleet.events("run", task)
+    assert returned == expected | {"id": task, "at": returned["at"]}
     assert worker.warnings() == []
 
 
@@ -120,8 +123,9 @@ def test_without_a_right_a_worker_warns_once_and_tasks_have_a_countdown(
     rabbit.control("set_permissions", "-p", name, "guest", *rights)
     blocker = client.acquire(limited(name))
     worker = fleet.start()
+    fleet.show_client()
     task = fleet.send("quick", limited(name))
-    fleet.await_deferral(task)
+    fleet.deferrals(task)
     blocker.give_back()
     assert fleet.result(task) == "response"
     (warning,) = [line for line in worker.warnings() if "WARNING" in line]

@@ -50,9 +50,10 @@ def test_a_killed_worker_takes_no_deferred_task_with_it(
     connection = limited(name, 20)
     blockers = [client.acquire(connection) for _ in range(20)]
     worker = fleet.start("--prefetch-multiplier", "1")
+    fleet.show_client()
     sent = [fleet.send("quick", connection) for _ in blockers]
     for task in sent:
-        fleet.await_deferral(task)
+        fleet.deferrals(task)
     wait_until(lambda: len(fleet.kept()) > 1, what="tasks that Redis stores")
     os.killpg(worker.process.pid, signal.SIGKILL)
     for blocker in blockers:
@@ -182,8 +183,9 @@ def test_without_the_right_to_scripts_a_worker_warns_once_and_tasks_have_a_count
     fleet.store.execute_command("ACL", "SETUSER", "default", "-eval")
     blocker = client.acquire(limited(name))
     worker = fleet.start(worker_eta_task_limit=7)
+    fleet.show_client()
     task = fleet.send("quick", limited(name))
-    fleet.await_deferral(task)
+    fleet.deferrals(task)
     blocker.give_back()
     assert fleet.result(task) == "response"
     (warning,) = [line for line in worker.warnings() if "WARNING" in line]

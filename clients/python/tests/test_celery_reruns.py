@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import shutil
+from concurrent.futures import ThreadPoolExecutor
+from logging import getLogger
 from pathlib import Path
 
 import celery
@@ -13,25 +15,22 @@ from kombu import serialization
 from kombu.compression import decompress
 from kombu.transport.virtual import Base64
 
-from turnstile import Deferred
+from turnstile import Deferred, Turnstile
 
 from .celery_support import running_jobs
 from .test_celery_task import limited
 
-TIME_LIMIT = 400
-"""Half of it is less than the window of ``limited``."""
 
-
-def running_reruns(folder, node, *flags):
+def running_reruns(folder, node):
     shutil.copy(Path(__file__).with_name("celery_jobs.py"), folder)
     # With two children, Celery's own retries without a countdown could overwrite their results.
-    return running_jobs(folder, [node.address], 1, "celery_reruns", flags)
+    return running_jobs(folder, [node.address], 1, "celery_reruns")
 
 
 @pytest.fixture(scope="module")
 def jobs(shared_node, tmp_path_factory):
     folder = tmp_path_factory.mktemp("celery")
-    with running_reruns(folder, shared_node, f"--time-limit={TIME_LIMIT}") as jobs:
+    with running_reruns(folder, shared_node) as jobs:
         yield jobs
 
 
@@ -43,8 +42,8 @@ def blocker(client, name):
     permit.done()
 
 
-def is_waiting(client, name):
-    return bool(labels(client.nodes[0], f"celery/{name}"))
+def waiting(client, name):
+    return labels(client.nodes[0], f"celery/{name}")
 
 
 def take_message(jobs, queue):
@@ -147,64 +146,6 @@ def test_a_task_whose_message_can_not_be_encoded_fails_in_its_first_run(jobs, na
     assert len(jobs.events("run", task)) == 1
 
 
-def check_patient_task_is_deferred(jobs, blocker, name):
-    task = jobs.send("patient_without_limit", limited(name))
-    jobs.deferrals(task)
-    blocker.give_back()
-    assert jobs.result(task) == "response"
-
-
-def test_a_wait_does_not_outlast_the_time_limit_of_the_worker(jobs, blocker, name):
-    check_patient_task_is_deferred(jobs, blocker, name)
-
-
-def test_a_wait_does_not_outlast_the_soft_time_limit_of_the_worker(
-    shared_node, tmp_path, blocker, name
-):
-    with running_reruns(tmp_path, shared_node, f"--soft-time-limit={TIME_LIMIT}") as jobs:
-        check_patient_task_is_deferred(jobs, blocker, name)
-
-
-def test_a_task_that_swallows_the_time_limit_of_its_wait_runs_again(jobs, blocker, name):
-    task = jobs.send("bounded", limited(name))
-    wait_until(lambda: len(jobs.events("run", task)) > 1, 60, "a second run")
-    blocker.give_back()
-    assert jobs.result(task) == "response"
-
-
-@pytest.mark.parametrize("handler", ["skip", "fail", "retry", "reject", "replace", "continue"])
-def test_a_task_runs_again_however_it_ends_after_a_deferral(jobs, blocker, name, handler):
-    task = jobs.send("handling", limited(name), handler)
-    jobs.deferrals(task)
-    blocker.give_back()
-    assert jobs.result(task) == ["a"]
-    assert [call["retries"] for call in jobs.events("call", task)] == [0]
-
-
-def test_a_task_that_would_lose_its_progress_waits_in_the_worker(jobs, name):
-    # The wait for its second call is longer than its max_countdown.
-    connection = limited(name, windowSeconds=1.2)
-    assert jobs.result(jobs.send("handling", connection, "continue", ["a", "b"])) == ["a", "b"]
-
-
-@pytest.mark.usefixtures("blocker")
-def test_a_task_that_dismisses_its_deferral_completes(jobs, name):
-    assert jobs.result(jobs.send("handling", limited(name), "dismiss")) == [True]
-
-
-def test_a_task_that_swallows_the_error_of_a_closed_client_fails(jobs, name):
-    task = jobs.send("closed", limited(name))
-    wait_until(lambda: jobs.store.hget("states", task), 60, "the end of the run")
-    assert jobs.store.hget("states", task) == b"FAILURE"
-
-
-@pytest.mark.usefixtures("blocker")
-def test_a_task_that_raises_ignore_is_not_sent_back(jobs, name):
-    task = jobs.send("handling", limited(name), "ignore")
-    wait_until(lambda: jobs.store.hget("states", task), 60, "the end of the run")
-    assert jobs.store.hget("states", task) == b"IGNORED"
-
-
 def test_a_deferral_that_the_call_asks_for_counts_only_if_it_is_not_caught(jobs, blocker, name):
     assert jobs.result(jobs.send("expecting", limited(name), True)) == "handled"
     task = jobs.send("expecting", limited(name), False)
@@ -213,13 +154,19 @@ def test_a_deferral_that_the_call_asks_for_counts_only_if_it_is_not_caught(jobs,
     assert jobs.result(task) == "response"
 
 
-def test_a_call_after_a_retry_waits_instead_of_doubling_the_task(jobs, client, blocker, name):
-    task = jobs.send("cleaning_up", limited(name))
-    wait_until(lambda: is_waiting(client, name), 60, "a wait in the worker")
+def test_an_outer_handler_that_retries_keeps_the_progress_of_the_inner_one(jobs, blocker, name):
+    task = jobs.send("retrying_twice", limited(name))
+    jobs.deferrals(task)
     blocker.give_back()
-    assert jobs.result(task) == "retried"
+    assert jobs.result(task) == "middle"
     assert len(jobs.events("call", task)) == 1
-    assert [run["retries"] for run in jobs.events("run", task)] == [0, 1]
+
+
+@pytest.mark.usefixtures("blocker")
+def test_a_deferral_after_a_retry_does_not_double_the_task(jobs, name):
+    task = jobs.send("cleaning_up", limited(name))
+    wait_until(lambda: len(jobs.events("run", task)) == 2, 60, "the retry")
+    assert jobs.events("deferred", task) == []
 
 
 def test_a_run_can_repeat_the_request_ids_of_former_runs(jobs, blocker, name):
@@ -227,20 +174,25 @@ def test_a_run_can_repeat_the_request_ids_of_former_runs(jobs, blocker, name):
     jobs.deferrals(task, 2)
     blocker.give_back()
     assert jobs.result(task) == [1, 2]
-    assert [call["item"] for call in jobs.events("call", task)] == [1, 1, 2]
+    items = [call["item"] for call in jobs.events("call", task)]
+    assert items == [1] * len(jobs.events("deferred", task)) + [1, 2]
 
 
-@pytest.mark.usefixtures("blocker")
-def test_the_ticket_in_a_message_of_the_former_release_keeps_its_place(jobs, client, name):
+def test_the_ticket_in_a_message_of_the_previous_release_keeps_its_position(
+    jobs, client, blocker, name
+):
     with pytest.raises(Deferred) as deferred:
         client.acquire(limited(name), defer_after=0)
-    tickets = json.dumps({json.dumps(["celery", name]): deferred.value.ticket})
-    headers = {"turnstile_tickets": tickets, "turnstile_stays": True}
-    later = jobs.send("call", limited(name))
-    jobs.deferrals(later)
-    task = jobs.send("call", limited(name), headers=headers)
-    (deferral,) = jobs.deferrals(task)
-    assert deferral["retry_after"] < jobs.deferrals(later)[0]["retry_after"] - 500
+    state = {"run": 1, "stays": True, "look": ["0123456789abcdef", [1], None, False]}
+    stored = {json.dumps(["celery", name]): deferred.value.ticket, "turnstile": state}
+    headers = {"turnstile_tickets": json.dumps(stored), "turnstile_stays": True}
+    with ThreadPoolExecutor() as pool, Turnstile(client.nodes, logger=getLogger(name)) as other:
+        pool.submit(other.acquire, limited(name), label="later")
+        wait_until(lambda: waiting(client, name) == ["later"])
+        task = jobs.send("call", limited(name), headers=headers)
+        wait_until(lambda: len(waiting(client, name)) == 2)
+        blocker.give_back()
+        assert jobs.result(task) == "response"
 
 
 def test_the_niceness_and_the_tenant_of_a_message_pass_along_its_canvas(jobs):

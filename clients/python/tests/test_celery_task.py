@@ -13,10 +13,10 @@ import pytest
 from celery import Celery
 from celery.app.trace import trace_task
 from celery.backends.cache import CacheBackend
-from celery.exceptions import Reject, Retry
+from celery.exceptions import Ignore, Reject
 from harness import ROOT, NodeProcess, environment, labels, wait_until
 
-from turnstile import Connection, InvalidInput, RateLimit, Turnstile
+from turnstile import Connection, Headroom, InvalidInput, RateLimit, Turnstile
 from turnstile._jobs.job import current_job
 from turnstile.celery import TurnstileTask
 from turnstile.testing import FakeTurnstile
@@ -39,7 +39,7 @@ def limited(name: str, count: int = 1, **more: object) -> dict[str, object]:
     return {"platform": "celery", "connection": name, "rateLimit": limit}
 
 
-def test_a_deferred_task_frees_its_worker_and_keeps_its_id_and_retries(
+def test_a_task_makes_way_before_its_code_and_keeps_its_id_and_retries(
     jobs: Jobs, client: Turnstile, name: str
 ) -> None:
     blocker = client.acquire(limited(name))
@@ -48,7 +48,7 @@ def test_a_deferred_task_frees_its_worker_and_keeps_its_id_and_retries(
     assert jobs.result(jobs.send("call", limited(name + "-idle"))) == "response"
     blocker.give_back()
     assert jobs.result(task) == "response"
-    assert {run["retries"] for run in jobs.events("run", task)} == {0}
+    assert [run["retries"] for run in jobs.events("run", task)] == [0]
     assert len(jobs.events("call", task)) == 1
 
 
@@ -62,21 +62,6 @@ def test_a_waiting_task_is_labelled_with_its_name_and_id(
     wait_until(lambda: labels(client.nodes[0], f"celery/{name}") == [f"patient/{task}"])
     blocker.give_back()
     assert jobs.result(task) == "response"
-
-
-def test_a_task_keeps_its_place_and_looks_again_before_its_turn(
-    jobs: Jobs, client: Turnstile, name: str
-) -> None:
-    blocker = client.acquire(limited(name))
-    first = jobs.send("quick", limited(name))
-    jobs.deferrals(first)
-    (second,) = jobs.deferrals(jobs.send("call", limited(name)))
-    assert second["retry_after"] > 1.5 * WINDOW
-    assert second["countdown"] <= 5
-    again = jobs.deferrals(first, len(jobs.deferrals(first)) + 2)
-    assert max(each["retry_after"] for each in again) < 1.5 * WINDOW
-    blocker.give_back()
-    assert jobs.result(first) == "response"
 
 
 def test_a_chain_in_a_chord_continues_after_a_deferral(
@@ -132,15 +117,32 @@ def test_niceness_comes_from_the_task_or_its_message(
     blocker.done()
 
 
-def test_a_wait_does_not_outlast_the_time_limit(jobs: Jobs, client: Turnstile, name: str) -> None:
-    blocker = client.acquire(limited(name))
-    task = jobs.send("patient", limited(name))
-    jobs.deferrals(task)
-    blocker.give_back()
-    assert jobs.result(task) == "response"
+def test_a_connection_with_niceness_0_is_urgent_in_a_task_with_a_niceness(
+    jobs: Jobs, client: Turnstile, name: str
+) -> None:
+    limit = RateLimit(2, WINDOW, headroom=Headroom(reserve=1))
+    unset = Connection("celery", name, rate_limit=limit)
+    client.acquire(unset).done()
+    nice = jobs.send("nice", unset)
+    jobs.deferrals(nice)
+    urgent = jobs.send("nice", Connection("celery", name, niceness=0, rate_limit=limit))
+    assert jobs.result(urgent) == "response"
+    assert jobs.events("run", nice) == []
+    jobs.app.control.revoke(nice)
 
 
-@pytest.mark.parametrize("tickets", ["{", "[1]", '{"[\\"celery\\", \\"NAME\\"]": "damaged"}'])
+def test_a_call_with_its_own_max_wait_fails_its_task(
+    jobs: Jobs, client: Turnstile, name: str
+) -> None:
+    client.acquire(limited(name)).done()
+    task = jobs.send("patient", limited(name), kwargs={"max_wait": 1})
+    assert jobs.result(task, "FAILURE")["exc_type"] == "NotNow"
+
+
+@pytest.mark.parametrize(
+    "tickets",
+    ["{", "[1]", '{"[\\"celery\\", \\"NAME\\"]": "damaged"}', '{"turnstile": {"turn": "damaged"}}'],
+)
 def test_a_task_with_damaged_tickets_makes_a_new_request(
     jobs: Jobs, name: str, tickets: str
 ) -> None:
@@ -175,35 +177,35 @@ def test_the_programs_of_the_guide_work(shared_node: NodeProcess, tmp_path: Path
 ONE_AN_HOUR = Connection("celery", "fake", rate_limit=RateLimit(1, 3600))
 
 
-def blocked_task(send: Any = None, **options: object) -> Any:
+def blocked_task(send: Any = None, patience: float | None = 0, **options: object) -> Any:
     """A task whose call waits for an hour of a fake's clock, which it returns."""
     fake = FakeTurnstile()
     fake.acquire(ONE_AN_HOUR).done()
 
     def call() -> float:
-        return fake.throttle(ONE_AN_HOUR, lambda: fake.clock.now)
+        return fake.throttle(ONE_AN_HOUR, lambda: fake.clock.now, defer_after=patience)
 
     app = Celery(broker="memory://", set_as_current=False)
     app.send_task = send
-    options.setdefault("defer_after", 0)
     return app.task(base=TurnstileTask, shared=False, lazy=False, **options)(call)
 
 
 def test_a_task_without_a_worker_waits() -> None:
-    assert blocked_task()() == 3600
-    assert blocked_task().apply().get() == 3600
+    assert blocked_task(patience=None)() == 3600
+    assert blocked_task(patience=None).apply().get() == 3600
 
 
-def test_a_task_that_can_not_look_again_returns_within_the_visibility_timeout() -> None:
-    task = blocked_task(send=lambda *_, **__: None)
+def test_a_deferred_task_returns_within_the_visibility_timeout() -> None:
+    countdowns: list[float] = []
+    task = blocked_task(send=lambda *_, countdown, **__: countdowns.append(countdown))
     task.app.conf.broker_transport_options = {"visibility_timeout": 1200}
     task.push_request(id="one", called_directly=False, args=(), kwargs={}, delivery_info={})
-    with pytest.raises(Retry) as raised:
+    with pytest.raises(Ignore):
         task()
-    assert raised.value.when == 600
+    assert countdowns == [600]
 
 
-def test_a_deferral_stores_its_state_only_before_the_next_run_can_begin() -> None:
+def test_a_deferral_stores_no_state_that_could_overwrite_the_next_result() -> None:
     events: list[str] = []
 
     class Backend(CacheBackend):
@@ -213,7 +215,24 @@ def test_a_deferral_stores_its_state_only_before_the_next_run_can_begin() -> Non
     task = blocked_task(send=lambda *_, **__: events.append("sent"))
     task.backend = Backend(task.app, backend="memory")
     trace_task(task, "one", (), {}, {"id": "one", "delivery_info": {}}, app=task.app)
-    assert events == ["RETRY", "sent"]
+    assert events == ["sent"]
+
+
+def test_a_wrong_result_of_connection_of_fails_its_task() -> None:
+    task = blocked_task(connection_of=lambda _task: {"platform": "celery"})
+    with pytest.raises(InvalidInput, match=r"^rateLimit: "):
+        task.apply().get()
+
+
+def test_the_niceness_of_the_named_connection_is_the_default_of_other_calls() -> None:
+    app = Celery(broker="memory://", set_as_current=False)
+
+    @app.task(base=TurnstileTask, shared=False)
+    def task(_: Connection) -> int | None:
+        return current_job().niceness
+
+    nice = Connection("celery", "fake", niceness=4, rate_limit=RateLimit(1, 3600))
+    assert [task.apply([it]).get() for it in (nice, ONE_AN_HOUR)] == [4, None]
 
 
 def test_an_eager_task_has_its_request_and_its_retries() -> None:
@@ -287,6 +306,8 @@ def test_a_task_that_can_not_be_sent_back_is_requeued_once_or_fails(
         ("max_countdown", 0),
         ("return_queue", 1),
         ("inherits", 1),
+        ("strict_order", 1),
+        ("connection_of", "github"),
     ],
 )
 def test_a_wrong_option_is_refused_when_the_task_is_registered(option: str, value: object) -> None:

@@ -28,7 +28,6 @@ from turnstile import (
     Scope,
     throttle,
 )
-from turnstile._jobs.job import Job
 from turnstile.testing import FakeTurnstile
 
 from .http_platform import LIBRARIES
@@ -276,16 +275,6 @@ def test_a_call_with_its_own_bound_gets_the_error_of_that_bound(either, name):
             either.acquire(places(name), max_wait=CHECKS)
         with pytest.raises(Deferred):
             either.acquire(places(name), defer_after=CHECKS)
-
-
-@pytest.mark.parametrize("bound", [0, PATIENCE])
-def test_a_job_fails_and_is_not_deferred(either, name, bound):
-    class Deferring(Job):
-        def defer_after(self, member):
-            return bound
-
-    with either.acquire(places(name)), Deferring().running(), pytest.raises(NestedCall):
-        either.acquire(places(name))
 
 
 def test_a_forked_child_waits_for_the_place_of_its_parent(shared_node, client, name):

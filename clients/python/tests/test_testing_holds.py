@@ -24,7 +24,6 @@ from turnstile import (
     throttle,
 )
 from turnstile._fakes.holds import FakeHolds
-from turnstile._jobs.job import Job
 from turnstile.testing import FakeTurnstile, ManualClock
 
 
@@ -174,15 +173,6 @@ def test_a_cancellation_at_the_moment_of_a_loss_stays_a_cancellation(fake):
 
     with pytest.raises(asyncio.CancelledError):
         asyncio.run(fake.aio.throttle(ONE, call))
-
-
-def test_the_end_of_a_job_ends_only_the_holds_that_it_has_left_open(fake):
-    connection = limited(max_concurrent=3)
-    with Job().running():
-        left_open, in_block = fake.acquire(connection), fake.acquire(connection).__enter__()
-        fake.acquire(connection).hand_on()
-    assert fake.in_flight == 2
-    assert (left_open.hold.wait_lost(), in_block.hold.is_lost) == (False, False)
 
 
 @pytest.mark.parametrize(

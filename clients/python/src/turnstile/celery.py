@@ -18,7 +18,6 @@ from typing import Any
 from . import _check
 from ._jobs.naming import named_connection
 from ._process import flush_holds
-from ._started.process_end import announce_stop
 from .connection import Connection, ConnectionLike, to_mapping
 
 _OLDEST_VERSION, _FIRST_UNSUPPORTED_VERSION = (5, 4), (6, 0)
@@ -35,11 +34,7 @@ if not _OLDEST_VERSION <= _version < _FIRST_UNSUPPORTED_VERSION:
     raise ImportError(f"{_REQUIREMENT}, but {celery.__version__} is installed: {_REMEDY}")
 
 from celery.exceptions import Ignore, Retry  # noqa: E402
-from celery.signals import (  # noqa: E402
-    before_task_publish,
-    worker_process_shutdown,
-    worker_shutting_down,
-)
+from celery.signals import before_task_publish, worker_process_shutdown  # noqa: E402
 from kombu.utils.json import register_type  # noqa: E402
 
 from ._celery.inheritance import INHERITED_HEADER, headers_of, inheritance  # noqa: E402
@@ -53,10 +48,6 @@ __all__ = ["TurnstileTask"]
 def _flush_holds(**_: object) -> None:
     """A process of the pool ends with ``os._exit``, which would drop the end of its last hold."""
     flush_holds()
-
-
-def _announce_stop(**_: object) -> None:
-    announce_stop()
 
 
 def _inherited_headers(task_id: str | None, nesting: int | None) -> dict[str, object]:
@@ -81,7 +72,6 @@ def _pass_on(headers: dict[str, Any], **_: object) -> None:
 
 
 worker_process_shutdown.connect(_flush_holds)
-worker_shutting_down.connect(_announce_stop)
 before_task_publish.connect(_pass_on)
 # Lets a task take a connection as an argument with the default serializer.
 register_type(Connection, "turnstile.Connection", to_mapping, Connection.of)

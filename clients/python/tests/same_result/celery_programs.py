@@ -8,7 +8,7 @@ from functools import partial
 
 from billiard.connection import Connection as Pipe
 from celery import Celery, Task, chord
-from celery.signals import task_retry, task_revoked
+from celery.signals import before_task_publish, task_revoked
 
 from turnstile import Deferred, Turnstile
 
@@ -25,15 +25,18 @@ def create_app(url: str, client: Turnstile | None) -> Celery:
         class Returning(TurnstileTask):
             # The tests hold calls back with a window of an hour.
             max_countdown = 0.2
-            # It is too short for that wait, so a task that has begun is deferred too.
-            time_limit = 1800
+
+            def connection_of(self, *args):
+                if self.name != "report":
+                    return next(arg for arg in args if isinstance(arg, dict))["connection"]
+                return None
 
         base = Returning
     task = partial(app.task, base=base, bind=True, shared=False, max_retries=0)
 
-    def get(account, path):
+    def get(account, path, **options):
         call = partial(fetch, account["url"] + path, account["key"])
-        return call() if client is None else client.throttle(account["connection"], call)
+        return call() if client is None else client.throttle(account["connection"], call, **options)
 
     def store(account, value):
         fetch(account["url"] + "/store", body=value)
@@ -44,7 +47,7 @@ def create_app(url: str, client: Turnstile | None) -> Celery:
             app.backend.client.set(f"pid of {self.request.id}", os.getpid())
         while page is not None:
             try:
-                answer = get(account, f"/pages/{page}")
+                answer = get(account, f"/pages/{page}", defer_after=60)
             except Deferred as error:
                 raise self.retry(args=[account, page, count], exc=error) from None
             store(account, answer["items"])
@@ -62,7 +65,13 @@ def create_app(url: str, client: Turnstile | None) -> Celery:
                 failed.append(item)
         return {"imported": imported, "failed": failed}
 
-    @task(name="look_up", autoretry_for=[Exception], max_retries=1, default_retry_delay=0)
+    @task(
+        name="look_up",
+        autoretry_for=[Exception],
+        max_retries=1,
+        default_retry_delay=0,
+        defer_after=1,
+    )
     def look_up(self, trail, account, item):
         return [*trail, [get(account, f"/items/{item}")["path"], self.request.retries]]
 
@@ -106,9 +115,9 @@ def create_worker_app() -> Celery:
         os.environ["REDIS_URL"], Turnstile() if os.environ["TURNSTILE_NODES"] else None
     )
 
-    def note_deferral(request, reason, **_):
-        if isinstance(reason.exc, Deferred):
-            account = next(arg for arg in request.args if isinstance(arg, dict))
+    def note_deferral(headers, body, **_):
+        if "turnstile_tickets" in headers:
+            account = next(arg for arg in body[0] if isinstance(arg, dict))
             app.backend.client.sadd("deferred", account["connection"]["connection"])
 
     def note_discard(request, **_):
@@ -123,6 +132,6 @@ def create_worker_app() -> Celery:
             time.sleep(0.2)
 
     Pipe._send = write_slowly
-    task_retry.connect(note_deferral, weak=False)
+    before_task_publish.connect(note_deferral, weak=False)
     task_revoked.connect(note_discard, weak=False)
     return app

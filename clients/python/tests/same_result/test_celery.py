@@ -66,20 +66,22 @@ class Run:
     """One run of a program. With a client, the limit has room for only a few calls at first."""
 
     def __init__(self, service, platform, client, room):
-        self.service, self.platform = service, platform
+        self.service, self.platform, self.client = service, platform, client
         limit = {"requestCount": LIMIT, "windowSeconds": 3600}
         connection = {"platform": "celery", "connection": uuid.uuid4().hex, "rateLimit": limit}
         self.account = {"url": platform.url, "key": "acme", "connection": connection}
         self.blocker = client and client.acquire(connection, cost=LIMIT - room)
 
-    def wait_for_deferral(self, patience=PATIENCE):
-        if self.blocker:
-            self.service.wait_for("deferred", self.account["connection"]["connection"], patience)
+    def is_held_up(self):
+        """Whether a task waits for the limit, or has gone back to the broker."""
+        name = self.account["connection"]["connection"]
+        is_deferred = self.service.store.sismember("deferred", name)
+        return is_deferred or labels(self.client.nodes[0], f"celery/{name}")
 
     def make_room(self, patience=PATIENCE):
-        """Lifts the limit once it has deferred a task."""
-        self.wait_for_deferral(patience)
+        """Lifts the limit once it has held up a task."""
         if self.blocker:
+            wait_until(self.is_held_up, patience, "a task that is held up")
             self.blocker.give_back()
 
     def stall(self, path):
@@ -138,21 +140,8 @@ def test_a_handler_that_skips_failed_items(compare):
         run.make_room()
         return run.service.outcome(task)
 
-    _, result = compare(program, room=2, in_order=True, reruns=True)
-    assert (len(result["imported"]), result["failed"]) == (5, [4])
-
-
-def test_a_task_that_has_time_to_wait_repeats_no_call(compare, shared_node):
-    def program(run):
-        task = run.service.send("import_or_skip", run.account, list(range(6)), time_limit=86_400)
-        if run.blocker:
-            name = f"celery/{run.account['connection']['connection']}"
-            wait_until(lambda: len(run.platform.calls) == 2 and labels(shared_node.address, name))
-            run.blocker.give_back()
-        return run.service.outcome(task)
-
     _, result = compare(program, room=2, in_order=True)
-    assert len(result["imported"]) == 6
+    assert (len(result["imported"]), result["failed"]) == (5, [4])
 
 
 def test_an_sdk_that_retries_and_wraps_errors(compare):
@@ -162,7 +151,7 @@ def test_an_sdk_that_retries_and_wraps_errors(compare):
         run.make_room()
         return run.service.outcome(task)
 
-    _, result = compare(program, room=2, in_order=True, reruns=True)
+    _, result = compare(program, room=2, in_order=True)
     assert result == {"a": "/v1/models/a", "b": "NotFoundError", "c": "/v1/models/c"}
 
 
@@ -211,14 +200,15 @@ def test_a_task_that_is_revoked_before_its_call(compare):
         def revoke():
             assert service.app.control.revoke(revoked, reply=True, limit=1, timeout=PATIENCE)
 
-        # A worker that is still starting would miss the command.
-        assert service.outcome(service.send("report", [], run.account)) == ("SUCCESS", 0)
-        # Only with Turnstile is there a time between the start of the task and its call.
+        # A worker that is still starting would miss the command, and would not know its client.
+        idle = run.account | {"connection": run.account["connection"] | {"connection": "idle"}}
+        assert service.outcome(service.send("look_up", [], idle, "first"))[0] == "SUCCESS"
+        # Only with Turnstile is there a time between the delivery of the task and its start.
         if not run.blocker:
             revoke()
         service.send("look_up", [], run.account, "revoked", task_id=revoked)
         if run.blocker:
-            run.wait_for_deferral()
+            wait_until(run.is_held_up, PATIENCE, "a task that has made way")
             revoke()
         service.wait_for("discarded", revoked)
         state, _ = service.outcome(revoked)
@@ -248,20 +238,34 @@ def test_a_deploy_midway(compare):
         arrived, released = run.stall("/items/1")
         task = service.send("import_or_skip", run.account, list(range(6)))
         assert arrived.wait(PATIENCE)
-        service.store.set("slow pipes", 1)
         former = service.worker
         former.terminate()
         released.set()
+        run.make_room()
         assert former.wait(PATIENCE) == 0
+        service.worker = service.start_worker()
+        return service.outcome(task)
+
+    _, result = compare(program, room=4, in_order=True)
+    assert (len(result["imported"]), result["failed"]) == (6, [])
+
+
+def test_a_deferral_during_a_deploy(compare):
+    def program(run):
+        service = run.service
+        arrived, released = run.stall("/pages/2")
+        task = service.send("import_pages", run.account)
+        assert arrived.wait(PATIENCE)
+        service.store.set("slow pipes", 1)
+        service.worker.terminate()
+        released.set()
+        assert service.worker.wait(PATIENCE) == 0
         service.store.delete("slow pipes")
-        # Calls that have room go on while the worker shuts down.
-        assert len(run.platform.calls) >= 4
         service.worker = service.start_worker()
         run.make_room()
         return service.outcome(task)
 
-    _, result = compare(program, room=4, in_order=True, reruns=True)
-    assert (len(result["imported"]), result["failed"]) == (6, [])
+    assert compare(program, room=2, in_order=True) == ("SUCCESS", 2 * PAGES)
 
 
 def test_eager_mode(client, name):

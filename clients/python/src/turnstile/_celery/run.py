@@ -20,6 +20,7 @@ from celery.exceptions import Ignore, Reject, Retry
 from celery.signals import worker_init, worker_process_init
 from kombu.exceptions import OperationalError
 
+from .._base import time
 from .._jobs.door import Door, NoWay, Way
 from .._jobs.job import Absence, Job, current_job
 from .._jobs.scoping import JobScoping
@@ -28,6 +29,7 @@ from .delay import send_later
 from .inheritance import SCOPING_HEADER, headers_of, inherited_scoping, niceness_of
 from .message import Message
 from .pool import PoolRoom
+from .shutdown import wait_for_consumer_stop
 
 _TICKETS_HEADER = "turnstile_tickets"
 _OBSOLETE_HEADER = "turnstile_stays"
@@ -115,9 +117,10 @@ class TaskRun(Job):
         if self._request.is_eager:
             with self.running():
                 return code()
-        _slots = self._message.slots
+        _slots, time_limit = self._message.slots, self._message.time_limit() or math.inf
+        ends_at = time.monotonic() + time_limit
         try:
-            result = _door.run(self, self._way(), code)
+            result = _door.run(self, self._way(time_limit), code)
         except Exception:
             if self._retry is None:
                 raise
@@ -127,9 +130,11 @@ class TaskRun(Job):
             self._send_back(result, self._message.again(self._task.return_queue))
         else:
             return result
+        # The time limit must not fail a task that has been sent.
+        wait_for_consumer_stop(ends_at - 1)
         raise Ignore
 
-    def _way(self) -> Way | NoWay:
+    def _way(self, time_limit: float) -> Way | NoWay:
         task, connection = self._task, self._connection
         keeps_order = task.defer_after is None
         if task.strict_order or (keeps_order and self._message.slots == 1):
@@ -138,8 +143,7 @@ class TaskRun(Job):
             return NoWay("pass its connection as the first argument, or set connection_of")
         if keeps_order and any(limit.max_concurrent == 1 for limit in all_limits(connection)):
             return NoWay("set defer_after, unless the tasks must keep their order")
-        max_stay = (self._message.time_limit() or math.inf) * _STAY_SHARE
-        return Way(connection, task.defer_after, max_stay)
+        return Way(connection, task.defer_after, time_limit * _STAY_SHARE)
 
     def absence_after(self, error: BaseException | None) -> Absence | None:
         return super().absence_after(error) if self.can_return else None

@@ -11,6 +11,7 @@ from celery.signals import task_received
 from . import rabbitmq, redis
 from .broker import Refused, UnknownKombu
 from .delay import is_amqp, is_redis
+from .shutdown import note_consumer_stop
 
 if TYPE_CHECKING:
     from .redis_mover import Mover
@@ -52,6 +53,10 @@ class DeferredTasks(bootsteps.StartStopStep):  # type: ignore[misc]
             except Exception as error:
                 # Each deferral and the mover try again, so this must not keep the worker down.
                 _log.warning("the broker could not be prepared for deferred tasks: %r", error)
+
+    def stop(self, consumer: Any) -> None:
+        """Called by Celery after the event loop has ended, and before it waits for the pool."""
+        note_consumer_stop()
 
     def shutdown(self, consumer: Any) -> None:
         """Called by Celery after the last task has ended."""

@@ -20,12 +20,11 @@ from .._base.threads import is_session_thread
 from .._base.time import monotonic
 from .._holds.end import wait_written, written
 from .._holds.lease import CancelOnLoss, Lease
-from .._jobs.job import current_job, scoped
+from .._jobs.job import scoped
 from ..connection import Connection, ConnectionLike
 from ..errors import (
     BoundReached,
     DeadlineExceeded,
-    Deferred,
     NestedCall,
     NotNow,
     NotOpen,
@@ -307,8 +306,7 @@ class Call(_BaseCall):
     def wait(self, delay: float = 0, passed: float = 0) -> None:
         """Waits for the slot of an attempt, which must start immediately.
 
-        :param delay: the seconds that a retry would sleep first. :attr:`pause` must last as long,
-            because a deferred job keeps nothing else of them.
+        :param delay: the seconds that a retry would sleep first. :attr:`pause` must last as long.
         :param passed: how many of these seconds are over.
         """
         self._end_unanswered()
@@ -327,9 +325,9 @@ class Call(_BaseCall):
             try:
                 with self._waiting(grace=max(delay - spent, 0)) as options:
                     permit = self._client.acquire(self._connection, **options)
-            except (NotNow, BoundReached, Unavailable) as error:
-                # These may pass with the delay. But a deferred job spends the delay elsewhere.
-                if is_due or (isinstance(error, Deferred) and current_job() is not None):
+            except (NotNow, BoundReached, Unavailable):
+                # These may pass with the delay.
+                if is_due:
                     raise
                 spent += monotonic() - began
                 nap = delay

@@ -84,13 +84,10 @@ def _has_own_sleep(retry: Retry) -> bool:
 def _sleepless(retry: Retry, pause: Pause, postpone: Callable[[float, float], None]) -> Retry:
     """A view of ``retry`` that does not sleep for a delay which ``pause`` covers. It calls
     ``postpone`` with the seconds of the delay, and with those of them that are over.
-
-    A job that sleeps keeps its worker, whereas a wait with ``defer_after`` can give it up.
     """
 
     def spend(seconds: float, *, is_date: bool) -> None:
         if seconds > pause.seconds:
-            # A deferred job would return at the end of the pause, which is too early.
             time.sleep(seconds)
         else:
             postpone(seconds, 0 if is_date else monotonic() - pause.asked_at)
