@@ -6,6 +6,7 @@ import os
 import shutil
 import signal
 import subprocess
+import time
 from collections import Counter
 from contextlib import ExitStack, closing
 from pathlib import Path
@@ -202,10 +203,13 @@ def test_a_process_that_is_killed_frees_its_part_of_the_share(jobs, client, name
 
 @only("prefork")
 def test_a_task_stays_at_the_door_for_a_tenth_of_its_time_limit(jobs, client, name):
-    connection = limited(name, 100)
-    client.penalize(connection, 1.5)
-    # A long wait holds the lane up for twice as long, although the limit has room again.
+    connection = paused(client, name)
     working = [jobs.send("steps", connection, "gate") for _ in range(SLOTS // 2)]
+    jobs.until_waiting(name, *working)
+    # A wait holds its lane up for twice its length, although the limit then has room again.
+    began = time.monotonic()
+    wait_until(lambda: time.monotonic() > began + 3)
+    jobs.operate("resume", f"celery/{name}")
     for task in working:
         jobs.until_calls(task, 1)
     limited_in_time = jobs.send("steps", connection, time_limit=5)
