@@ -81,9 +81,15 @@ export class Attempt {
       throw deferredFailure(outcome.absence.seconds);
     }
     job.waitListeners.push(() => this.#heartbeats.beginWait());
-    const outcome = await doors.regular.run(job, this.#wayOf(connection), activity).finally(() => {
-      this.#heartbeats.stop();
-    });
+    const outcome = await doors.regular
+      .run(job, this.#wayOf(connection), activity)
+      .finally(() => {
+        this.#heartbeats.stop();
+      })
+      .catch((error: unknown) => {
+        this.#heartbeats.restoreEnvelope();
+        throw error;
+      });
     if ("value" in outcome) return outcome.value;
     this.#heartbeats.handOver(outcome.absence.handover);
     // Temporal would fail the activity now if the next attempt were due after its deadline.

@@ -47,6 +47,7 @@ export class Heartbeats {
   readonly #intervalMs: number;
   readonly #hasTimeout: boolean;
   readonly #deferredAttempts: number = 0;
+  readonly #inherited: Envelope | undefined;
   #details: unknown;
   #waits = 0;
   #isStopped = false;
@@ -67,6 +68,7 @@ export class Heartbeats {
       // An older envelope means that the last attempt has failed, so this one is a new request.
       const isLatest = inherited.turnstileDeferredAttempt === info.attempt - 1;
       this.handover = isLatest ? inherited : { usedIds: inherited.usedIds ?? "" };
+      this.#inherited = inherited;
       this.#deferredAttempts = inherited.deferredAttempts ?? 0;
       Object.assign(info, {
         heartbeatDetails: this.#unpack(inherited),
@@ -103,11 +105,26 @@ export class Heartbeats {
 
   /** Stores a handover beside the details. The SDK delivers both with the attempt's failure. */
   handOver(handover: Handover): void {
-    const { metadata, data } = this.#converter.toPayload(this.#details);
-    const envelope: Envelope = {
+    this.#sendEnvelope({
       turnstileDeferredAttempt: this.#attempt,
       deferredAttempts: this.#deferredAttempts + 1,
       ...handover,
+    });
+  }
+
+  /** Keeps the number of deferred attempts for the retry of an attempt that has failed. */
+  restoreEnvelope(): void {
+    try {
+      if (this.#inherited !== undefined) this.#sendEnvelope(this.#inherited);
+    } catch {
+      // The SDK has reported details that it cannot convert. The activity's own error must stay.
+    }
+  }
+
+  #sendEnvelope(fields: Omit<Envelope, "metadata" | "data">): void {
+    const { metadata, data } = this.#converter.toPayload(this.#details);
+    const envelope: Envelope = {
+      ...fields,
       metadata: mapValues(metadata ?? {}, toBase64),
       data: toBase64(data ?? new Uint8Array()),
     };
