@@ -1,6 +1,6 @@
 /**
  * A BullMQ worker that calls a rate-limited API. A job that would wait for long is delayed until
- * its turn, so that the worker can do others.
+ * its turn, before its code begins, so that the worker can do others.
  *
  *     npx tsc && node build/bullmq_worker.js
  */
@@ -22,7 +22,7 @@ async function importPage(job: Job<{ page: number }>): Promise<void> {
 const redis = new Redis(process.env["REDIS_URL"] ?? "redis://127.0.0.1:6379", {
   maxRetriesPerRequest: null,
 });
-const processor = withTurnstile(importPage, { deferAfterSeconds: 0.5 });
+const processor = withTurnstile(importPage, { connectionOf: () => github });
 const worker = new Worker("imports", processor, { connection: redis, concurrency: 10 });
 
 process.once("SIGTERM", () => {

@@ -35,7 +35,7 @@ async function runBacklog(t: TestContext, pace: boolean): Promise<void> {
   await producer.throttle({ ...github, connection: "other" }, () => 0);
   const owner = await ownerOf(cluster, github.platform, github.connection);
 
-  const events = { run: [] as JobEvent[], call: [] as JobEvent[] };
+  const events = { delivery: [] as JobEvent[], call: [] as JobEvent[] };
   const plan: WorkerPlan = { redisPort: port, nodes, connection: github, deferAfterSeconds };
   for (let index = 0; index < WORKERS; index++) {
     const { stdout } = start(t, process.execPath, [WORKER, JSON.stringify(plan)]);
@@ -62,28 +62,28 @@ async function runBacklog(t: TestContext, pace: boolean): Promise<void> {
   await until("all calls are made", () => events.call.length >= count);
   await reach("completed", count);
 
-  const runs = events.run.length / count;
-  const { windows, places } = distanceFromTurns(events.run, events.call);
+  const deliveries = events.delivery.length / count;
+  const { windows, places } = distanceFromTurns(events.delivery, events.call);
   t.diagnostic(
-    `${count} jobs, ${runs.toFixed(2)} runs per job, at most ${windows.toFixed(2)} windows or ` +
+    `${count} jobs, ${deliveries.toFixed(2)} deliveries per job, at most ${windows.toFixed(2)} windows or ` +
       `${places} places from their turns, ` +
       `${count - new Set(events.call.map(({ job }) => job)).size} lost`,
   );
   assert.deepEqual(events.call.map(({ job }) => job).sort(), names.sort());
-  assert.ok(runs > 1, "no job was deferred");
+  assert.ok(deliveries > 1, "no job was deferred");
   if (!IS_LONG) return;
-  assert.ok(runs <= 4);
+  assert.ok(deliveries <= 4);
   // Without a pace, a whole window's jobs are due at once. The workers start some of them late,
-  // and any job that polls meanwhile gets their capacity.
+  // and any job that arrives meanwhile gets their capacity.
   if (!pace) return;
   assert.ok(places <= requestCount);
   assert.ok(windows <= 1);
 }
 
-/** The largest distance of a call from its turn. The job that ran nth has that of the nth call. */
-function distanceFromTurns(runs: JobEvent[], calls: JobEvent[]) {
+/** The largest distance of a call from its turn. The nth job to arrive has that of the nth call. */
+function distanceFromTurns(deliveries: JobEvent[], calls: JobEvent[]) {
   const byTime = (a: JobEvent, b: JobEvent) => a.atSeconds - b.atSeconds;
-  const turns = [...new Set(runs.sort(byTime).map(({ job }) => job))];
+  const turns = [...new Set(deliveries.sort(byTime).map(({ job }) => job))];
   let [seconds, places] = [0, 0];
   for (const [rank, { job, atSeconds }] of calls.sort(byTime).entries()) {
     const turn = turns.indexOf(job);

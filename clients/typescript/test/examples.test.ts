@@ -25,6 +25,7 @@ test("the worker of BullMQ defers its jobs, and keeps the limit", WITH_REDIS, as
   });
   const resumedAt = performance.now();
   await operate(address, "resume", github);
+  await queue.promoteJobs();
 
   const printed: string[] = [];
   for await (const line of createInterface({ input: worker.stdout })) {

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { SupersededError, throttledFetch } from "../src/index.js";
-import { Job } from "../src/jobs/job.js";
 import { FakeTurnstile } from "../src/testing/index.js";
 import { client, connection } from "./support/client.js";
+import { jobWith } from "./support/job.js";
 import { labelsOf, startNode, until } from "./support/processes.js";
 
 test("a waiter has the label of its call, its adaptor or its job", async (t) => {
@@ -23,7 +23,7 @@ test("a waiter has the label of its call, its adaptor or its job", async (t) => 
     turnstile.throttle(one, () => 0, { label: longest }),
     throttledFetch(turnstile, one, { label: "crawler", fetch })(`http://${address}/`),
     ...[undefined, "call", ""].map((label) =>
-      new Job({ label: "job" }).run(() => turnstile.acquire(one, { label })),
+      jobWith({ label: "job" }).run(() => turnstile.acquire(one, { label })),
     ),
   ];
   void Promise.allSettled(calls);
@@ -46,7 +46,7 @@ test("a label is checked, also by the fake", async () => {
 test("the label of a job is cut between characters", async () => {
   const [fake, one] = [new FakeTurnstile(), connection(9, 60)];
   for (const label of ["ü".repeat(128), "ü".repeat(129), "a\ud800"])
-    await new Job({ label }).run(() => fake.tryAcquire(one));
+    await jobWith({ label }).run(() => fake.tryAcquire(one));
   assert.deepEqual(
     fake.grants.map(({ label }) => label),
     ["ü".repeat(128), `${"ü".repeat(126)}…`, "a\ufffd"],

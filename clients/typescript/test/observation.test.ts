@@ -9,13 +9,13 @@ import axios from "axios";
 
 import { estimate } from "../src/adaptors/tokens.js";
 import { throttledFetch, type AnyLimit, type Permit } from "../src/index.js";
-import { Job } from "../src/jobs/job.js";
 import { reportFor } from "../src/observation.js";
 import { parseRequest } from "../src/arguments/request.js";
 import { parseJobScoping } from "../src/arguments/scoping.js";
 import { FakeTurnstile } from "../src/testing/index.js";
 import { budget, following, having, observe } from "./support/budgets.js";
 import { hourly, LIBRARIES, startPlatform } from "./support/http_platform.js";
+import { jobWith } from "./support/job.js";
 
 const WANTED = { wantsReadings: true };
 
@@ -187,7 +187,7 @@ test("the scope of a job follows after its way through JSON", async () => {
   const scoping = parseJobScoping("scoping", JSON.parse(stored));
   const fake = new FakeTurnstile();
   const wants = () => fake.throttle(hourly(), (permit) => permit.wantsReadings);
-  assert.deepEqual([await wants(), await new Job({ scoping }).run(wants)], [false, true]);
+  assert.deepEqual([await wants(), await jobWith({ scoping }).run(wants)], [false, true]);
 });
 
 test("a permit that a program implements needs neither observe nor wantsReadings", async () => {

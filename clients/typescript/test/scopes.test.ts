@@ -10,11 +10,11 @@ import {
   type Connection,
   type Throttler,
 } from "../src/index.js";
-import { Job } from "../src/jobs/job.js";
 import { parseRequest } from "../src/arguments/request.js";
 import { parseJobScoping } from "../src/arguments/scoping.js";
 import { FakeTurnstile } from "../src/testing/index.js";
 import { client, connection } from "./support/client.js";
+import { jobWith } from "./support/job.js";
 import { startNode } from "./support/processes.js";
 
 const HOUR = 3600;
@@ -76,7 +76,7 @@ test("a job adds the last scopes, and the tenant of calls without one", async ()
     fairnessKey: "job",
     scopes: { slack: named("site") },
   });
-  await new Job({ scoping }).run(async () => {
+  await jobWith({ scoping }).run(async () => {
     await fake.acquire({ ...app, scopes: named("project") }, { scopes: named("issue") });
     await fake.tryAcquire({ ...app, platform: "other", fairnessKey: "own" });
     await fake.penalize(app, 600);

@@ -123,15 +123,11 @@ test("an acquire is encoded with headroom, its ticket and the rest of its time t
   assert.equal(overdue.deferAfter && fromDuration(overdue.deferAfter), 0n);
 });
 
-test("an acquire is encoded with what it is to its job", () => {
+test("the look of a job is encoded", () => {
   const rateLimit = { requestCount: 1, windowSeconds: 1 };
   const request = parseRequest({ platform: "slack", connection: "acme", rateLimit });
   assert.equal(encodeAcquire(request).jobCall, JobCall.UNSPECIFIED);
-  const calls = ["first", "later", "look"] as const;
-  assert.deepEqual(
-    calls.map((jobCall) => encodeAcquire({ ...request, jobCall }).jobCall),
-    [JobCall.FIRST, JobCall.LATER, JobCall.LOOK],
-  );
+  assert.equal(encodeAcquire({ ...request, isLook: true }).jobCall, JobCall.LOOK);
 });
 
 test("a try is encoded without the fields of waiting requests", () => {

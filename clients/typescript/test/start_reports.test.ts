@@ -28,7 +28,6 @@ test("reports of calls with the longest ids fit the messages that nodes accept",
     wantsReadings: false,
     ownerNode: 0n,
     lease: undefined,
-    ticket: undefined,
   };
   const ids = Array.from({ length: 1000 }, (_, index) => String(index).padStart(256, "0"));
   for (const id of ids)

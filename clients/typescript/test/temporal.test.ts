@@ -5,7 +5,7 @@ import { test, type TestContext } from "node:test";
 
 import { activityInfo, Context, heartbeat } from "@temporalio/activity";
 import { WorkflowFailedError } from "@temporalio/client";
-import { CancelledFailure, type ApplicationFailure, type PayloadCodec } from "@temporalio/common";
+import { CancelledFailure, type PayloadCodec } from "@temporalio/common";
 import { Worker, type WorkerOptions } from "@temporalio/worker";
 
 import {
@@ -19,7 +19,6 @@ import type { ParsedRequest } from "../src/arguments/request.js";
 import { withTurnstile, type TemporalOptions } from "../src/temporal/index.js";
 import sdk from "../src/temporal/sdk.cjs";
 import { FakeTurnstile } from "../src/testing/index.js";
-import { Operator } from "./support/backlog.js";
 import { freed, holdOf, isFull, places } from "./support/holds.js";
 import { despiteLostTasks } from "./support/lost_tasks.js";
 import { labelsOf, startNode, until, waitersOf } from "./support/processes.js";
@@ -95,24 +94,22 @@ test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
     assert.deepEqual(await workflow.result(), [0]);
   });
 
-  it("leave their slots to urgent work and to other connections while they wait", async (t) => {
-    const [[busy, permit], idle, queue] = [await blocked(), connection(1, HOUR), taskQueue(t)];
+  it("wait with their label, in the order of their niceness", async (t) => {
+    const [[busy, permit], queue] = [await blocked(), taskQueue(t)];
     const order: string[] = [];
-    const work = (name: string) => pass(name === "idle" ? idle : busy, () => order.push(name));
-    await queue.work(work, { maxConcurrentActivityTaskExecutions: 2 });
-    const garbage = Array<string>(6).fill("garbage");
+    await queue.work((name) => pass(busy, () => order.push(name)));
+    const garbage = Array<string>(3).fill("garbage");
     const slow = await queue.start(garbage, { memo: { niceness: 10 } });
-    await waiters(busy, 6);
+    await waiters(busy, 3);
     const urgent = await queue.start(["urgent"]);
-    await waiters(busy, 7);
+    await waiters(busy, 4);
     assert.deepEqual((await labelsOf(node.address, busy)).slice(0, 2), [
       `work in each/${urgent.workflowId}`,
       `work in each/${slow.workflowId}`,
     ]);
-    await (await queue.start(["idle"])).result();
     await permit.giveBack();
     await Promise.all([slow.result(), urgent.result()]);
-    assert.deepEqual(order, ["idle", "urgent", ...garbage]);
+    assert.deepEqual(order, ["urgent", ...garbage]);
   });
 
   it("free their places when they are cancelled, and can hand them on", async (t) => {
@@ -151,20 +148,6 @@ test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
     assert.match(String(await rootCause(bad.result())), /turnstileScoping.fairnessWeight is 0/);
   });
 
-  it("count against the slots while they do not wait", async (t) => {
-    const queue = taskQueue(t);
-    let [running, most] = [0, 0];
-    const work = async () => {
-      most = Math.max(most, ++running);
-      await until("both slots are used", () => most >= 2);
-      await Context.current().sleep(200);
-      running--;
-    };
-    await queue.work(work, { maxConcurrentActivityTaskExecutions: 2 });
-    await (await queue.start(Array<string>(6).fill("work"))).result();
-    assert.equal(most, 2);
-  });
-
   it("leave the queue when they are cancelled, without a heartbeat time-out too", async (t) => {
     const [[busy], queue] = [await blocked(), taskQueue(t)];
     let calls = 0;
@@ -181,21 +164,16 @@ test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
     assert.equal(calls, 0);
   });
 
-  for (const [which, activity] of [
-    ["last attempt", { startToCloseTimeout: 10_000, retry: { maximumAttempts: 1 } }],
-    ["whole activity", { scheduleToCloseTimeout: 20_000 }],
-  ] as const) {
-    it(`leave the queue when the ${which} times out`, async (t) => {
-      const [[busy], queue] = [await blocked(), taskQueue(t)];
-      const errors: unknown[] = [];
-      const work = () => pass(busy, () => undefined).catch(noteIn(errors));
-      await queue.work(work, {}, { heartbeatSeconds: 60 });
-      await assert.rejects((await queue.start(["a"], { activity })).result(), WorkflowFailedError);
-      await until("the wait has ended", () => errors.length > 0);
-      assert.equal((errors[0] as ApplicationFailure).type, "TurnstileTimedOut");
-      await waiters(busy, 0);
-    });
-  }
+  it("leave the queue when a heartbeat shows that they have timed out", async (t) => {
+    const [[busy], queue] = [await blocked(), taskQueue(t)];
+    const errors: unknown[] = [];
+    await queue.work(() => pass(busy, () => undefined).catch(noteIn(errors)), {}, FAST);
+    const activity = { startToCloseTimeout: 5000, retry: { maximumAttempts: 1 } };
+    await assert.rejects((await queue.start(["a"], { activity })).result(), WorkflowFailedError);
+    await until("the wait has ended", () => errors.length > 0);
+    assert.ok(errors[0] instanceof CancelledFailure);
+    await waiters(busy, 0);
+  });
 
   it("send heartbeats with their own details, three for each time-out", async (t) => {
     const [[busy, permit], queue] = [await blocked(), taskQueue(t)];
@@ -251,146 +229,14 @@ test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
     assert.deepEqual(inherited, [1, 1, 1]);
   });
 
-  it("make their calls during the grace time of their worker", async (t) => {
-    const [[busy, permit], queue] = [await blocked(), taskQueue(t)];
-    const calls: string[] = [];
-    const work = (worker: string) => () => pass(busy, () => calls.push(worker));
-    const first = await queue.work(work("first"), { shutdownGraceTime: "10 minutes" }, FAST);
-    const workflow = await queue.start(["a"]);
-    await waiters(busy, 1);
-    first.shutdown();
-    await queue.work(work("second"));
-    await heartbeatsOf(workflow, 2);
-    await permit.giveBack();
-    await workflow.result();
-    assert.deepEqual(calls, ["first"]);
-  });
-
-  it("do not begin in a worker that stops before they would end", async (t) => {
-    const [[busy, permit], idle, queue] = [await blocked(), connection(9, HOUR), taskQueue(t)];
-    const calls: string[] = [];
-    const work = (worker: string) => async (name: string) => {
-      await pass(name === "former" ? idle : busy, () => calls.push(`${name} in ${worker}`));
-      // Its duration is the whole grace time.
-      if (name === "former") await Context.current().sleep(4000);
-    };
-    const first = await queue.work(work("first"), { shutdownGraceTime: 4000 }, FAST);
-    await (await queue.start(["former"])).result();
-    const workflow = await queue.start(["long"]);
-    await waiters(busy, 1);
-    await heartbeatsOf(workflow, 2);
-    first.shutdown();
-    await permit.giveBack();
-    await queue.work(work("second"));
-    await workflow.result();
-    assert.deepEqual(calls, ["former in first", "long in second"]);
-  });
-
-  it("of a backlog do not all begin in a worker that stops", async (t) => {
-    const [[busy, permit], queue] = [await blocked(), taskQueue(t)];
-    let calls = 0;
-    const options = { shutdownGraceTime: "1h", maxConcurrentActivityTaskExecutions: 2 } as const;
-    const worker = await queue.work(() => pass(busy, () => calls++), options, FAST);
-    const workflow = await queue.start(Array<string>(5).fill("lends"));
-    await waiters(busy, 5);
-    await heartbeatsOf(workflow, 2);
-    worker.shutdown();
-    await permit.giveBack();
-    await new Operator(t, node.address).raise(busy as ConnectionWithLimit);
-    await until("the worker has stopped", () => worker.getState() === "STOPPED");
-    assert.ok(calls <= 2, `${calls} have begun`);
-  });
-
-  it("move to another worker after the grace time, even if they skip failures", async (t) => {
-    const [[busy, permit], idle, queue] = [await blocked(), connection(9, HOUR), taskQueue(t)];
-    const ids: string[] = [];
-    const work = async () => {
-      await turnstile.throttle(idle, ({ requestId }) => ids.push(requestId), {
-        requestId: "login",
-      });
-      const stored = (activityInfo().heartbeatDetails ?? []) as string[];
-      for (const item of ["a", "b"].slice(stored.length)) {
-        stored.push(
-          await pass(busy, () => undefined).then(
-            () => item,
-            () => "skipped",
-          ),
-        );
-        heartbeat(stored);
-      }
-      return stored;
-    };
-    const first = await queue.work(work);
-    const workflow = await queue.start(["a"], { activity: { retry: { initialInterval: "1h" } } });
-    await waiters(busy, 1);
-    first.shutdown();
-    await until("the first worker has stopped", () => first.getState() === "STOPPED");
-    await queue.work(work);
-    await permit.giveBack();
-    assert.deepEqual(await workflow.result(), [["a", "b"]]);
-    assert.deepEqual(ids, ["login", "login"]);
-  });
-
-  it("go on after the grace time if they have no attempt left", async (t) => {
-    const [[busy, permit], queue] = [await blocked(), taskQueue(t)];
-    const signals: AbortSignal[] = [];
-    const work = async () => {
-      signals.push(Context.current().cancellationSignal);
-      return await turnstile.throttle(busy, () => "called");
-    };
-    const first = await queue.work(work);
-    const workflow = await queue.start(["a"], { activity: { retry: { maximumAttempts: 1 } } });
-    await waiters(busy, 1);
-    first.shutdown();
-    await until("the grace time is over", () => signals[0]?.aborted === true);
-    await permit.giveBack();
-    await queue.work(work);
-    assert.deepEqual(await workflow.result(), ["called"]);
-  });
-
-  it("leave soon after the grace time if their retry policy is not reported", async (t) => {
-    const [[busy, permit], queue] = [await blocked(), taskQueue(t)];
-    const work = async () => await turnstile.throttle(busy, () => activityInfo().attempt);
-    const hidePolicy = ({ info }: Context) => (Reflect.deleteProperty(info, "retryPolicy"), {});
-    const first = await queue.work(work, {}, (worker) => {
-      const options = withTurnstile(worker);
-      options.interceptors?.activity?.unshift(hidePolicy);
-      return options;
-    });
-    const workflow = await queue.start(["a"]);
-    await waiters(busy, 1);
-    first.shutdown();
-    await until("the first worker has stopped", () => first.getState() === "STOPPED");
-    await queue.work(work);
-    await permit.giveBack();
-    assert.deepEqual(await workflow.result(), [2]);
-  });
-
-  it("are not deferred twice if a deferral discards all of their progress", async (t) => {
-    const [fake, one, queue] = [new FakeTurnstile(), connection(1, HOUR), taskQueue(t)];
-    const idle = connection(9, HOUR);
-    await fake.acquire(one);
-    const work = async () => {
-      await fake.acquire(idle);
-      await fake.acquire(one).catch(() => undefined);
-      heartbeat("after the deferral");
-      return [activityInfo().attempt, activityInfo().heartbeatDetails ?? null] as unknown[];
-    };
-    await queue.work(work, {}, (options) => promoting(withTurnstile(options)));
-    const workflow = await queue.start(["a"], { activity: { startToCloseTimeout: "30m" } });
-    await until("the second attempt waits", () => fake.waiting.length === 1);
-    await fake.advance(2 * HOUR);
-    assert.deepEqual(await workflow.result(), [[2, null]]);
-  });
-
-  it("stay cancelled if they catch the error of their wait", async (t) => {
+  it("end as their code does if they catch the cancellation of their wait", async (t) => {
     const [[busy], queue] = [await blocked(), taskQueue(t)];
     await queue.work(() => pass(busy, () => undefined).catch(() => "skipped"), {}, FAST);
     const activity = { cancellationType: "WAIT_CANCELLATION_COMPLETED" } as const;
     const workflow = await queue.start(["a"], { activity });
     await waiters(busy, 1);
     await workflow.cancel();
-    assert.ok((await rootCause(workflow.result())) instanceof CancelledFailure);
+    assert.deepEqual(await workflow.result(), ["skipped"]);
   });
 
   it("leave no tenant in the history if there is a payload codec", async (t) => {
@@ -425,7 +271,7 @@ test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
     await Worker.runReplayHistory(replay, await deferred.fetchHistory());
   });
 
-  it("keep their place and their details when the wait outlasts the time-out", async (t) => {
+  it("keep their position and their details when a call is deferred", async (t) => {
     const [[one, permit], queue] = [await blocked(), taskQueue(t)];
     const [details, errors]: [unknown[], unknown[]] = [[], []];
     const recorder = new RecordingTurnstile({ nodes: [node.address] });
@@ -435,7 +281,7 @@ test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
       heartbeat(Uint8Array.of(7));
       // The client of a platform wraps the errors of its `fetch`.
       await recorder
-        .throttle(one, () => undefined)
+        .throttle(one, () => undefined, { deferAfterSeconds: 60 })
         .catch((cause: unknown) => {
           errors.push(cause);
           throw new Error("connection error", { cause });
@@ -449,13 +295,11 @@ test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
       }),
     );
     // Only the delay of the deferral can bring the activity back in time.
-    const activity = { startToCloseTimeout: "30m", retry: { initialInterval: "1 hour" } } as const;
+    const activity = { retry: { initialInterval: "1 hour" } } as const;
     await (await queue.start(["a"], { activity })).result();
     assert.ok(errors[0] instanceof DeferredError);
-    // It returns to look again, long before its estimated turn.
-    assert.ok(delays.length === 1 && delays.every((ms) => ms <= 5000), String(delays));
-    const [first, ofLook, ofCall] = recorder.tickets;
-    assert.deepEqual([first, ofLook, typeof ofCall], [undefined, errors[0].ticket, "string"]);
+    assert.ok(delays.length === 1 && delays.every((ms) => ms > 3_500_000), String(delays));
+    assert.deepEqual(recorder.tickets, [undefined, errors[0].ticket]);
     assert.deepEqual(details.slice(0, 2), [undefined, Uint8Array.of(7)]);
   });
 
@@ -465,13 +309,12 @@ test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
     t.after(() => recorder.close());
     const calls: (string | undefined)[] = [];
     const work = async () => {
-      const isFirst = activityInfo().attempt === 1;
       const call = async (permit: Permit) => {
         calls.push(recorder.tickets.at(-1));
         await permit.giveBack();
         if (calls.length === 1) throw new Error("the platform has failed");
       };
-      await recorder.throttle(one, call, isFirst ? { deferAfterSeconds: 0 } : {});
+      await recorder.throttle(one, call, { deferAfterSeconds: 60 });
     };
     await queue.work(work, {}, (options) =>
       promoting(withTurnstile(options), () => held.giveBack()),
@@ -483,63 +326,30 @@ test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
     );
   });
 
-  it("are deferred when the worker is full of waiting ones", async (t) => {
-    const [[busy], idle, queue] = [await blocked(), connection(1, HOUR), taskQueue(t)];
-    const errors: unknown[] = [];
-    const work = (name: string) =>
-      pass(name === "idle" ? idle : busy, () => undefined).catch(noteIn(errors));
-    await queue.work(work, { maxConcurrentActivityTaskExecutions: 2 }, { maxWaitingActivities: 4 });
-    await queue.start(Array<string>(5).fill("garbage"));
-    // One connection may have half of the room.
-    await until("three activities are deferred", () => errors.length === 3);
-    await waiters(busy, 2);
-    await (await queue.start(["idle"])).result();
-    assert.deepEqual(
-      errors.map((error) => error instanceof DeferredError),
-      [true, true, true],
-    );
-  });
-
-  it("lend their slots with deferEagerly, but spend no limited attempt on room", async (t) => {
-    const [[busy, permit], queue] = [await blocked(), taskQueue(t)];
-    let [begun, most] = [0, 0];
+  it("keep their position and their details with an envelope of 0.5.0", async (t) => {
+    const [[one, permit], queue] = [await blocked(), taskQueue(t)];
+    const deferral = await turnstile
+      .acquire(one, { deferAfterSeconds: 0 })
+      .catch((error: unknown) => error);
+    assert.ok(deferral instanceof DeferredError);
+    turnstile.acquire(one, { niceness: 2 }).catch(() => undefined);
     const work = async () => {
-      most = Math.max(most, ++begun);
-      await pass(busy, () => undefined);
-      begun--;
-      return activityInfo().attempt;
+      if (activityInfo().attempt > 1)
+        return await turnstile.throttle(one, () => activityInfo().heartbeatDetails as unknown);
+      heartbeat({
+        turnstileDeferredAttempt: 1,
+        tickets: { [JSON.stringify([one.platform, one.connection])]: deferral.ticket },
+        repeatsCalls: false,
+        metadata: { encoding: btoa("json/plain") },
+        data: btoa('"page 7"'),
+      });
+      throw new Error("deferred");
     };
-    const tuner = {
-      activityTaskSlotSupplier: { type: "fixed-size", numSlots: 1 },
-      localActivityTaskSlotSupplier: { type: "fixed-size", numSlots: 1 },
-      workflowTaskSlotSupplier: { type: "fixed-size", numSlots: 4 },
-      nexusTaskSlotSupplier: { type: "fixed-size", numSlots: 1 },
-    } as const;
-    await queue.work(work, { tuner }, { maxWaitingActivities: 2, deferEagerly: true });
-    const activity = { retry: { maximumAttempts: 2 } };
-    const workflow = await queue.start(Array<string>(6).fill("garbage"), { activity });
-    await waiters(busy, 3);
+    await queue.work(work, {}, afterFirstAttempt);
+    const workflow = await queue.start([one], { activity: { retry: { initialInterval: 1 } } });
+    await waiters(one, 2);
     await permit.giveBack();
-    assert.deepEqual(await workflow.result(), [1, 1, 1, 1, 1, 1]);
-    assert.equal(most, 3);
-  });
-
-  it("take turns in their slots with strictOrder", async (t) => {
-    const busy = connection(1, 1);
-    const operator = new Operator(t, node.address);
-    await operator.paused(busy);
-    const queue = taskQueue(t);
-    const order: string[] = [];
-    const work = async (name: string) => {
-      for (let page = 0; page < 2; page++) await turnstile.throttle(busy, () => order.push(name));
-    };
-    await queue.work(work, { maxConcurrentActivityTaskExecutions: 3 }, { strictOrder: true });
-    const workflow = await queue.start(["a", "b", "c", "d"], {});
-    await waiters(busy, 3);
-    await operator.resume(busy);
-    await workflow.result();
-    assert.equal(new Set(order.slice(0, 3)).size, 3);
-    assert.deepEqual(order.slice(3, 6), order.slice(0, 3));
+    assert.deepEqual(await workflow.result(), ["page 7"]);
   });
 
   it("rank without a priority as the default key does, unless an option differs", async (t) => {
@@ -591,40 +401,34 @@ test("activities of Temporal", { skip, concurrency: 6 }, async (suite) => {
 
 test("withTurnstile refuses what it cannot work with", (t) => {
   const worker: WorkerOptions = { taskQueue: "imports" };
-  const tuner = { tunerOptions: { targetCpuUsage: 0.8, targetMemoryUsage: 0.8 } };
   const cases: [WorkerOptions, object, RegExp][] = [
     [worker, { maxWaiting: 1 }, /options.maxWaiting is unknown/],
     [worker, { maxWaitingActivities: -1 }, /maxWaitingActivities is -1: it must be an integer/],
     [worker, { heartbeatSeconds: "5s" }, /heartbeatSeconds is "5s": it must be a number/],
     [worker, { heartbeatSeconds: 0 }, /heartbeatSeconds is 0: it must be 0.1 to 60/],
-    [worker, { deferEagerly: 1 }, /deferEagerly is 1/],
-    [worker, { deferEagerly: true, strictOrder: true }, /strictOrder is set together with defer/],
+    [worker, { deferEagerly: true }, /options.deferEagerly is unknown/],
+    [worker, { strictOrder: 1 }, /strictOrder is 1/],
+    [worker, { connectionOf: "first" }, /connectionOf is "first": it must be a function/],
     [worker, { defaultNiceness: -1 }, /defaultNiceness is -1: it must be an integer from 0/],
-    [{ ...worker, maxConcurrentActivityTaskExecutions: 0 }, {}, /Executions is 0: it must be/],
-    [{ ...worker, tuner }, {}, /tuner has no fixed number of activity slots/],
-    [{ ...worker, tuner, maxConcurrentActivityTaskExecutions: 1 }, {}, /are both set/],
     [withTurnstile(worker), {}, /call it only once/],
   ];
   for (const [one, options, error] of cases)
     assert.throws(() => withTurnstile(one, options), error);
+  const { mock } = t.mock.method(sdk, "sdkVersion");
   for (const version of ["1.11.8", "2.0.0"]) {
-    t.mock.method(sdk, "sdkVersion", () => version);
+    mock.mockImplementation(() => version);
     assert.throws(() => withTurnstile(worker), new RegExp(`${version}: withTurnstile needs 1.12`));
   }
 });
 
-test("with an SDK whose slot suppliers are unsafe, slots stay as they are", (t) => {
-  t.mock.method(sdk, "sdkVersion", () => "1.12.3");
-  const warnings = t.mock.method(process, "emitWarning", () => undefined);
+test("withTurnstile leaves the slots of a worker as they are", () => {
   const tuner = { tunerOptions: { targetCpuUsage: 0.8, targetMemoryUsage: 0.8 } };
   const fixed = withTurnstile({ taskQueue: "a", maxConcurrentActivityTaskExecutions: 3 });
   assert.deepEqual([fixed.maxConcurrentActivityTaskExecutions, fixed.tuner], [3, undefined]);
   assert.equal(withTurnstile({ taskQueue: "b", tuner }).tuner, tuner);
-  assert.equal(warnings.mock.callCount(), 1);
-  assert.match(String(warnings.mock.calls[0]?.arguments[0]), /1.12.3, .* keeps its slot/);
 });
 
-test("the code on the pages about Temporal is a part of the example, which runs", async () => {
+test("the code on the page about Temporal is a part of the example, which runs", async () => {
   const read = async (path: string) => {
     const text = await readFile(new URL(`../../../../${path}`, import.meta.url), "utf8");
     return text.replaceAll(/^ +/gm, "");
@@ -633,11 +437,9 @@ test("the code on the pages about Temporal is a part of the example, which runs"
   const sources = await Promise.all(
     files.map((file) => read(`examples/connectors-worker/${file}.ts`)),
   );
-  const pages = await Promise.all(
-    ["typescript", "urgent"].map((name) => read(`docs/job-systems/temporal-${name}.md`)),
-  );
-  const blocks = [...pages.join("").matchAll(/^```ts\n(.*?)^```/gms)].map(([, code = ""]) => code);
-  assert.ok(blocks.length >= 8);
+  const page = await read("docs/job-systems/temporal-typescript.md");
+  const blocks = [...page.matchAll(/^```ts\n(.*?)^```/gms)].map(([, code = ""]) => code);
+  assert.ok(blocks.length > 0);
   for (const part of blocks.flatMap((code) => code.trim().split("\n\n")))
     assert.ok(
       sources.some((source) => source.includes(part)),
@@ -656,6 +458,15 @@ class RecordingTurnstile extends Turnstile {
     this.tickets.push(request.ticket);
     return await super.enter(request, start);
   }
+}
+
+/** Leaves the first attempt to the activity's own code, which can then store any envelope. */
+function afterFirstAttempt(plain: WorkerOptions): WorkerOptions {
+  const worker = withTurnstile(plain);
+  const activity = (worker.interceptors?.activity ?? []).map(
+    (create) => (context: Context) => (context.info.attempt === 1 ? {} : create(context)),
+  );
+  return { ...worker, interceptors: { ...worker.interceptors, activity } };
 }
 
 function flip(data: Uint8Array | null | undefined): Uint8Array {

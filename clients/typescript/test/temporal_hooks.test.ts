@@ -12,17 +12,16 @@ const withCodec = { ...plain, dataConverter: { payloadCodecs: [{} as PayloadCode
 
 test("a worker that has the SDK's public options needs no private hook", (t) => {
   const { mock } = t.mock.method(sdk, "codecRunnerPrototype");
-  assert.equal(withTurnstile(plain).maxEagerActivityReservationsPerWorkflowTask, 0);
+  withTurnstile(plain);
   withTurnstile({ ...withCodec, codecHeaders: true });
   assert.equal(mock.callCount(), 0);
 });
 
-test("if the hook is gone, an older SDK lends no slot, and warnings name the remedies", (t) => {
+test("if the hook is gone, a warning names the remedy", (t) => {
   t.mock.method(sdk, "codecRunnerPrototype", () => undefined);
-  t.mock.method(sdk, "sdkVersion", () => "1.21.0");
   const { mock } = t.mock.method(process, "emitWarning", () => undefined);
-  assert.equal(withTurnstile(withCodec).tuner, undefined);
-  assert.match(mock.calls.map((call) => call.arguments[0]).join(), /install 1.22.*codecHeaders/);
+  withTurnstile(withCodec);
+  assert.match(String(mock.calls[0]?.arguments[0]), /set the worker's option codecHeaders/);
 });
 
 test("an activity whose context cannot be changed runs without the integration", (t) => {

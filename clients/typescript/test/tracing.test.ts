@@ -22,12 +22,12 @@ import {
   throttledFetch,
   type AnyConnection,
 } from "../src/index.js";
-import { Job } from "../src/jobs/job.js";
 import { SessionClient } from "../src/session/session_client.js";
 import loader from "../src/tracing/api.cjs";
 import { lookUpCause } from "../src/tracing/causes.js";
 import { following, having, observe } from "./support/budgets.js";
 import { client, connection } from "./support/client.js";
+import { jobWith } from "./support/job.js";
 import { startReceiver, type ReceivedSpan } from "./support/otlp_receiver.js";
 import { impatiently } from "./support/patience.js";
 import { environment, freeAddresses, run, startNode, until } from "./support/processes.js";
@@ -112,7 +112,7 @@ test("the spans of waits", async (suite) => {
       await turnstile.tryAcquire(one);
       await turnstile.tryThrottle(one, () => 0);
       await turnstile.wrap(one, () => 0)();
-      await new Job({}).run(() => turnstile.throttle(one, () => 0));
+      await jobWith().run(() => turnstile.throttle(one, () => 0));
       await (await throttledFetch(turnstile, one)(url)).text();
       await axios.get(url, { adapter, proxy: false });
       return trace.getActiveSpan()?.spanContext().spanId;

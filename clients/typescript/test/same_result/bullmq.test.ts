@@ -2,9 +2,6 @@
  * Runs programs in real workers of BullMQ, without Turnstile and with it. The tight limit is for an
  * hour, so it holds jobs up on any machine. The test then lets that hour pass: it resets the
  * connection, and promotes the delayed jobs.
- *
- * A job that has begun and saves nothing is deferred only by a worker without room for waiting
- * jobs. Such programs run in both kinds of workers.
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
@@ -16,7 +13,7 @@ import { FlowProducer, Queue, Worker, type Job } from "bullmq";
 import { Redis } from "ioredis";
 
 import type { ConnectionWithLimit, Throttler } from "../../src/index.js";
-import { HOUR, limited } from "../support/backlog.js";
+import { HOUR } from "../support/backlog.js";
 import { startJobs, WITH_REDIS } from "../support/bullmq.js";
 import { client } from "../support/client.js";
 import {
@@ -59,10 +56,8 @@ interface Stage extends Servers {
   readonly tight: ConnectionWithLimit | undefined;
 }
 
-interface Scenario extends Omit<Expected, "runsAgain"> {
+interface Scenario extends Expected {
   readonly callsPerHour: number;
-  /** Set if its jobs wait in their worker. They must then run once, and repeat no call. */
-  readonly staysInWorker?: true;
   /** Adds the jobs. */
   readonly add: (stage: Stage) => Promise<unknown>;
   /** Starts the platform and the workers. */
@@ -78,23 +73,6 @@ const catchAll = {
   add: jobs(["acme"], { done: [], skipped: [] }),
   endings: are("9 of 12"),
 };
-const fanOut = {
-  callsPerHour: FAN_OUT / 4,
-  calls: FAN_OUT,
-  add: jobs(["acme"], { count: FAN_OUT }),
-  endings: ([users]: unknown[]) => {
-    assert.equal((users as unknown[]).length, FAN_OUT);
-  },
-};
-const parallel = {
-  callsPerHour: 2,
-  calls: 10,
-  add: jobs(["acme", "closed"], {}),
-  endings: ([acme, closed]: unknown[]) => {
-    assert.equal((acme as unknown[])[3], "Error: status 404 for /missing/invoices");
-    assert.equal(closed, "the account is closed");
-  },
-};
 
 const SCENARIOS: Record<string, Scenario> = {
   "three customers paginate with checkpoints, each with its own key": {
@@ -105,19 +83,23 @@ const SCENARIOS: Record<string, Scenario> = {
     endings: are(12, 12, 12),
   },
   "a job fans out into hundreds of calls": {
-    ...fanOut,
-    staysInWorker: true,
+    callsPerHour: FAN_OUT / 4,
+    calls: FAN_OUT,
+    add: jobs(["acme"], { count: FAN_OUT }),
     serve: inProcess(programs.fanOut),
+    endings: ([users]) => {
+      assert.equal((users as unknown[]).length, FAN_OUT);
+    },
   },
-  "a job fans out in a full worker": { ...fanOut, serve: inFullWorker(programs.fanOut) },
   "parallel calls with request ids settle, and some of them fail": {
-    ...parallel,
-    staysInWorker: true,
+    callsPerHour: 2,
+    calls: 10,
+    add: jobs(["acme", "closed"], {}),
     serve: inProcess(programs.parallel),
-  },
-  "parallel calls with request ids settle in a full worker": {
-    ...parallel,
-    serve: inFullWorker(programs.parallel),
+    endings: ([acme, closed]) => {
+      assert.equal((acme as unknown[])[3], "Error: status 404 for /missing/invoices");
+      assert.equal(closed, "the account is closed");
+    },
   },
   "a catch-all handler skips only the items that the platform lacks": {
     ...catchAll,
@@ -170,9 +152,7 @@ test(
         run(t, servers, scenario, tight),
       ]);
       scenario.endings(without.result.map(({ ending }) => ending));
-      const runsAgain = scenario.staysInWorker !== true;
-      assertSameResult(without, throttled, { ...scenario, runsAgain });
-      assert.equal(throttled.runs > without.runs, runsAgain, "whether a job was deferred");
+      assertSameResult(without, throttled, scenario);
     };
     await Promise.all(Object.entries(SCENARIOS).map(([name, one]) => t.test(name, compare(one))));
   },
@@ -186,10 +166,9 @@ async function run(t: TestContext, servers: Servers, scenario: Scenario, tight: 
   await scenario.add(stage);
   const total = await queue.getJobCountByTypes("wait", "waiting-children");
   const { calls } = await scenario.serve(stage);
-  let mayWait = scenario.staysInWorker === true;
   const haveEnded = async () => {
     await setTimeout(POLL_MS);
-    if (tight !== undefined && (await passHour(stage, tight, mayWait))) mayWait = true;
+    if (tight !== undefined) await passHour(stage, tight);
     return (await queue.getJobCountByTypes("completed", "failed")) === total;
   };
   await until("all jobs have ended", haveEnded, WITHIN_MS);
@@ -199,19 +178,17 @@ async function run(t: TestContext, servers: Servers, scenario: Scenario, tight: 
     .map(({ name, returnvalue, failedReason, data, progress, attemptsMade }) => {
       return { name, ending: returnvalue ?? failedReason, data, progress, attemptsMade };
     });
-  return { result, calls, runs: ended.reduce((sum, job) => sum + job.attemptsStarted, 0) };
+  return { result, calls };
 }
 
-/** Gives the jobs room if one of them is deferred or waits. Returns whether it has done so. */
-async function passHour({ queue, node }: Stage, tight: ConnectionWithLimit, mayWait: boolean) {
+/** Gives the jobs capacity if one of them has made way or waits. */
+async function passHour({ queue, node }: Stage, tight: ConnectionWithLimit): Promise<void> {
   const delayed = await queue.getDelayed();
-  // A request also waits while its slot is committed. A reset then could prevent every deferral.
-  if (delayed.length === 0 && !(mayWait && (await waitersOf(node, tight)) > 0)) return false;
+  if (delayed.length === 0 && (await waitersOf(node, tight)) === 0) return;
   const url = `http://${node}/v1/connections/${tight.platform}/${tight.connection}/reset`;
   assert.equal((await fetch(url, { method: "POST" })).status, 204);
   // A job with a short delay may have left by itself.
   await Promise.allSettled(delayed.map((job) => job.promote()));
-  return true;
 }
 
 function jobs(names: string[], data: object): Scenario["add"] {
@@ -239,29 +216,6 @@ function inProcess(program: programs.Program, route?: Route): Scenario["serve"] 
     const options = { connection: redis, concurrency: 10, lockDuration: WITHIN_MS };
     const worker = new Worker(queue.name, processor, options);
     t.after(() => worker.close(true));
-    return platform;
-  };
-}
-
-/** Runs a program in a worker whose room for waiting jobs another customer has taken. */
-function inFullWorker(program: programs.Program): Scenario["serve"] {
-  return async (stage) => {
-    const { t, redis, throttler, queue, tight } = stage;
-    if (tight === undefined) return await inProcess(program)(stage);
-    const [platform, other] = [await startMockPlatform(t), limited(1)];
-    const permit = await throttler.acquire(other);
-    const orWait: programs.Program = (access) => (job) =>
-      job.name === "other"
-        ? throttler.throttle(other, () => 0, { maxWaitSeconds: 9 * HOUR })
-        : program(access)(job);
-    await queue.add("other", {}, { lifo: true });
-    const processor = programs.processorOf(orWait, platform.url, { throttler, tight });
-    const options = { connection: redis, concurrency: 2, lockDuration: WITHIN_MS };
-    const worker = new Worker(queue.name, processor, options);
-    t.after(async () => {
-      await permit.giveBack();
-      await worker.close(true);
-    });
     return platform;
   };
 }

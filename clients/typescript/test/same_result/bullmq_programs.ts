@@ -39,9 +39,7 @@ export function processorOf(
   const call: Access["call"] = (fn, { hasRoom = false, requestId } = {}) =>
     throttler.throttle(hasRoom ? roomy : tight, fn, { requestId });
   const processor = program({ url, call, fetch: throttledFetch(throttler, tight) });
-  // Only the limit may defer a job, and not a stall of the machine.
-  // These programs are about deferrals between calls, which by default only a shutdown causes.
-  return withTurnstile(processor, { deferAfterSeconds: 30, deferEagerly: true });
+  return withTurnstile(processor, { connectionOf: () => tight });
 }
 
 const currentKey = new AsyncLocalStorage<string>();

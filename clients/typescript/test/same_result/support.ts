@@ -2,7 +2,7 @@
  * What the differential programs share: a platform that records its calls, and the comparison.
  *
  * Each program runs without Turnstile, and with it under a tight limit. Its result and its effects
- * must be equal. The one allowed difference is that a job which runs again may repeat its calls.
+ * must be equal.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -66,8 +66,6 @@ export interface Expected {
   readonly calls: number;
   /** Whether the program makes its calls one after the other, so that their order counts. */
   readonly isSequential?: boolean;
-  /** Whether a job runs again with Turnstile, so that only the first of equal calls counts. */
-  readonly runsAgain?: boolean;
 }
 
 /**
@@ -128,7 +126,7 @@ export async function getJson<T = unknown>(
 export function assertSameResult<R>(
   without: Outcome<R>,
   throttled: Outcome<R>,
-  { calls, isSequential = false, runsAgain = false }: Expected,
+  { calls, isSequential = false }: Expected,
 ): void {
   assert.ok(calls > 0, "a program must call its platform");
   assert.equal(without.calls.length, calls, "the calls without Turnstile");
@@ -136,8 +134,7 @@ export function assertSameResult<R>(
   assert.deepEqual(throttled.result, without.result);
   const effectsOf = (outcome: Outcome<R>) => {
     const all = outcome.calls.map(lineOf);
-    const counted = runsAgain ? [...new Set(all)] : all;
-    return isSequential ? counted : counted.sort();
+    return isSequential ? all : all.sort();
   };
   assert.deepEqual(effectsOf(throttled), effectsOf(without));
 }

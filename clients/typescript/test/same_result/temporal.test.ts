@@ -11,7 +11,6 @@ import type { ActivityOptions } from "@temporalio/workflow";
 
 import { Turnstile, type AnyConnection } from "../../src/index.js";
 import { withTurnstile } from "../../src/temporal/index.js";
-import sdk from "../../src/temporal/sdk.cjs";
 import { gate } from "../support/holds.js";
 import {
   firstLine,
@@ -44,8 +43,6 @@ import type { Settings } from "./temporal_worker.js";
 const HOUR = 3600;
 const PATIENCE_MS = 240_000;
 const WORKER = fileURLToPath(new URL("temporal_worker.js", import.meta.url));
-/** An earlier SDK reports no retry policy, so its activities wait within their first attempt. */
-const CAN_DEFER = sdk.sdkVersion().localeCompare("1.13.2", "en", { numeric: true }) >= 0;
 /** An overloaded server can lose a task that it has started. Only a time-out brings that back. */
 const RETRIED = {
   heartbeatTimeout: "90s",
@@ -64,14 +61,10 @@ test("programs on Temporal", { skip, concurrency: true }, async (suite) => {
   const [node, taskQueue] = await Promise.all([startNode(suite), startTemporal(suite)]);
   const client = new Turnstile({ nodes: [node.address] });
   suite.after(() => client.close());
-  /** What happens when an activity is deferred, by the id of its workflow. */
-  const onDeferral = new Map<string | undefined, () => Promise<unknown>>();
   const work = async (queue: TaskQueue, turnstile: Turnstile | undefined) => {
     await queue.work(activity(turnstile), { maxHeartbeatThrottleInterval: 100 }, (plain) => {
       if (turnstile === undefined) return plain;
-      return promoting(withTurnstile(plain, { heartbeatSeconds: 0.1 }), (id) =>
-        onDeferral.get(id)?.(),
-      );
+      return promoting(withTurnstile(plain, { heartbeatSeconds: 0.1 }));
     });
   };
   const spawn = (t: TestContext, { turnstile, queue }: Side, options: WorkerOptions): Child => {
@@ -106,51 +99,33 @@ test("programs on Temporal", { skip, concurrency: true }, async (suite) => {
       programs.push(all.test(name, body));
     };
 
-    /** The first attempt has room for three of the five calls, and so has the second. */
-    const overSeveralAttempts =
+    /** The limit has capacity for three calls, until the program waits for the fourth. */
+    const heldUpMidway =
       (program: Task["program"], route?: Route) =>
       async (t: TestContext, { turnstile, queue }: Side) => {
         const { url, calls } = await startMockPlatform(t, route);
         const connection = limit(100, HOUR);
-        const three = await turnstile?.acquire(connection, { cost: 3 });
-        const rest = await turnstile?.acquire(connection, { cost: 94 });
-        const workflowId = randomUUID();
-        let deferrals = 0;
-        onDeferral.set(workflowId, async () => {
-          deferrals += 1;
-          await (deferrals === 1 ? three : rest)?.giveBack();
-        });
+        const permit = await turnstile?.acquire(connection, { cost: 97 });
         const task = taskOf({ program, url, size: 5, connection });
-        const activity = {
-          ...RETRIED,
-          heartbeatTimeout: "30s",
-          startToCloseTimeout: "30m",
-        } as const;
-        const result = (await queue.start([task], { workflowId, activity })).result();
-        let isOver = false;
-        void result.catch(() => undefined).then(() => (isOver = true));
-        const isStuck = async () =>
-          calls.length >= (CAN_DEFER ? 6 : 3) && (await waitersOf(node.address, connection)) > 0;
-        await until(
-          "the program ends or waits",
-          async () => (await setTimeout(50, isOver)) || (await isStuck()),
-          PATIENCE_MS,
-        );
-        await rest?.giveBack();
-        assert.equal(deferrals > 0, CAN_DEFER && turnstile !== undefined);
-        return { result: (await result) as unknown, calls };
+        const workflow = await queue.start([task], { activity: RETRIED });
+        if (permit) {
+          await until("three calls are made", () => calls.length === 3, PATIENCE_MS);
+          await waits(connection);
+          await permit.giveBack();
+        }
+        return { result: (await workflow.result()) as unknown, calls };
       };
-    const inOrder = { calls: 5, isSequential: true, runsAgain: true };
-    compare("pagination with checkpoints", inOrder, overSeveralAttempts("paginate"));
-    compare("a handler that skips all failures", inOrder, overSeveralAttempts("skipFailures"));
+    const inOrder = { calls: 5, isSequential: true };
+    compare("pagination with checkpoints", inOrder, heldUpMidway("paginate"));
+    compare("a handler that skips all failures", inOrder, heldUpMidway("skipFailures"));
     compare(
       "an SDK that retries and wraps errors",
       { ...inOrder, calls: 6 },
-      overSeveralAttempts("retryingSdk", ({ path }, repeats) =>
+      heldUpMidway("retryingSdk", ({ path }, repeats) =>
         path === "/items/1" && repeats === 0 ? { status: 503 } : undefined,
       ),
     );
-    compare("parallel calls", { calls: 5, runsAgain: true }, overSeveralAttempts("parallel"));
+    compare("parallel calls", { calls: 5 }, heldUpMidway("parallel"));
 
     compare("a cancellation with clean-up", { calls: 3, isSequential: true }, async (t, side) => {
       const never = gate().opened;
@@ -260,8 +235,8 @@ function limit(requestCount: number, windowSeconds: number): AnyConnection {
   return { platform: "crm", connection: randomUUID(), rateLimit };
 }
 
-function taskOf(task: Omit<Task, "key">, key = "acme"): string {
-  return JSON.stringify({ ...task, key });
+function taskOf(task: Omit<Task, "key">, key = "acme"): Task {
+  return { ...task, key };
 }
 
 async function hasScheduled(workflow: WorkflowHandle): Promise<void> {

@@ -7,7 +7,7 @@ import { activityInfo, ApplicationFailure, Context, heartbeat } from "@temporali
 import type { AnyConnection, Throttler } from "../../src/index.js";
 import { getJson, type Page } from "./support.js";
 
-/** The argument of an activity, as JSON. */
+/** The argument of an activity. Its field `connection` lets the activity make way. */
 export interface Task {
   readonly program: keyof typeof PROGRAMS;
   readonly url: string;
@@ -96,9 +96,8 @@ const PROGRAMS = {
 };
 
 /** Returns the activity that runs a `Task`. Without a throttler, it does not use Turnstile. */
-export function activity(throttler: Throttler | undefined): (task: string) => Promise<unknown> {
-  return async (task) => {
-    const { program, url, key, size, connection } = JSON.parse(task) as Task;
+export function activity(throttler: Throttler | undefined): (task: Task) => Promise<unknown> {
+  return async ({ program, url, key, size, connection }) => {
     const send: Send = async <T>(path: string, signal?: AbortSignal) => {
       const call = () => getJson<T>(url + path, key, signal);
       return await (throttler === undefined ? call() : throttler.throttle(connection, call));

@@ -1,9 +1,10 @@
 /** Starts Redis, and the queues and workers of BullMQ. Each ends with its test. */
+import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { TestContext } from "node:test";
 
-import { Queue, Worker, type Processor, type WorkerOptions } from "bullmq";
+import { Queue, Worker, type Job, type Processor, type WorkerOptions } from "bullmq";
 
 import { freePorts, kill, until } from "./processes.js";
 
@@ -15,10 +16,12 @@ export const WITH_REDIS = {
 export interface Jobs {
   readonly port: number;
   readonly queue: Queue;
-  /** Starts a worker of the queue. It has two slots, because a worker with one defers no job. */
+  /** Starts a worker of the queue. It has two slots, because with one no job makes way. */
   readonly work: (processor: Processor | string, options?: Partial<WorkerOptions>) => Worker;
   /** Waits until so many jobs are in a state. */
   readonly reach: (state: "completed" | "failed" | "delayed", count: number) => Promise<void>;
+  /** Returns a job as Redis has it now. */
+  readonly stored: (job: Job) => Promise<Job<unknown, unknown>>;
 }
 
 /** A sandbox would inherit the flags of Node's test runner, with which it cannot start. */
@@ -55,6 +58,11 @@ export async function startJobs(t: TestContext): Promise<Jobs> {
     reach: async (state, count) => {
       const hasReached = async () => (await queue.getJobCountByTypes(state)) >= count;
       await until(`${count} jobs are ${state}`, hasReached);
+    },
+    stored: async ({ id = "" }) => {
+      const job = await queue.getJob(id);
+      assert.ok(job !== undefined);
+      return job;
     },
   };
 }

@@ -1,4 +1,4 @@
-/** A worker of BullMQ whose jobs make one call each. It prints a line for each run and each call. */
+/** A worker of BullMQ whose jobs make one call each. It prints a line for each delivery and each call. */
 import { Worker } from "bullmq";
 
 import { withTurnstile } from "../../src/bullmq/index.js";
@@ -14,7 +14,7 @@ export interface WorkerPlan {
 
 /** A line of the output, as JSON. The time is by the monotonic clock of the machine. */
 export interface JobEvent {
-  readonly kind: "run" | "call";
+  readonly kind: "delivery" | "call";
   readonly job: string;
   readonly atSeconds: number;
 }
@@ -28,14 +28,17 @@ function print(kind: JobEvent["kind"], job: string): void {
 
 const processor = withTurnstile(
   async ({ name }) => {
-    print("run", name);
     await turnstile.throttle(plan.connection, () => {
       print("call", name);
     });
   },
-  { deferAfterSeconds: plan.deferAfterSeconds },
+  { connectionOf: () => plan.connection, deferAfterSeconds: plan.deferAfterSeconds },
 );
-new Worker("imports", processor, {
+const deliver: typeof processor = (job, token, signal) => {
+  print("delivery", job.name);
+  return processor(job, token, signal);
+};
+new Worker("imports", deliver, {
   connection: { host: "127.0.0.1", port: plan.redisPort },
   concurrency: 25,
 });

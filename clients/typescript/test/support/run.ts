@@ -16,7 +16,7 @@ const CONCURRENCY = 6;
 /** `node --test` would start the files in alphabetical order. */
 const SLOWEST = [
   "temporal",
-  "temporal_lanes",
+  "temporal_door",
   "package",
   "holds",
   "cluster",

@@ -9,13 +9,10 @@ const github = { platform: "github", connection: "acme", rateLimit };
 const fake = new FakeTurnstile();
 await fake.acquire(github);
 
-export default withTurnstile(
-  async (job: SandboxedJob<unknown>) => {
-    try {
-      return await fake.throttle(github, () => job.data);
-    } finally {
-      await fake.advance(rateLimit.windowSeconds);
-    }
-  },
-  { deferAfterSeconds: 2 },
-);
+export default withTurnstile(async (job: SandboxedJob<unknown>) => {
+  try {
+    return await fake.throttle(github, () => job.data, { deferAfterSeconds: 2 });
+  } finally {
+    await fake.advance(rateLimit.windowSeconds);
+  }
+});

@@ -48,13 +48,14 @@ export interface TaskQueue {
   readonly address: string;
   readonly client: Client;
   /** Runs a worker until the test ends. A function takes the place of `withTurnstile`. */
-  work(
-    work: (name: string) => Promise<unknown>,
+  // eslint-disable-next-line @typescript-eslint/no-unnecessary-type-parameters -- It has a default.
+  work<Input = string>(
+    work: (input: Input) => Promise<unknown>,
     worker?: Partial<WorkerOptions>,
     options?: TemporalOptions | ((worker: WorkerOptions) => WorkerOptions),
   ): Promise<Worker>;
-  /** Starts a workflow with one activity for each name. */
-  start(names: string[], options?: StartOptions): Promise<WorkflowHandle>;
+  /** Starts a workflow with one activity for each input. */
+  start(inputs: unknown[], options?: StartOptions): Promise<WorkflowHandle>;
 }
 
 /** Starts the server. The returned function creates a task queue. */
@@ -93,8 +94,8 @@ export async function startTemporal(
         });
         return worker;
       },
-      async start(names, { workflow = "each", activity = {}, ...options } = {}) {
-        const args = [names, { taskQueue, ...activity }];
+      async start(inputs, { workflow = "each", activity = {}, ...options } = {}) {
+        const args = [inputs, { taskQueue, ...activity }];
         const all = {
           taskQueue: workflowQueue ?? taskQueue,
           workflowId: randomUUID(),

@@ -7,28 +7,27 @@ import {
 } from "@temporalio/workflow";
 
 interface Activities {
-  work: (name: string) => Promise<unknown>;
+  work: (input: unknown) => Promise<unknown>;
 }
 
-/** It is longer than all windows of the tests, so no activity is deferred by default. */
+/** It is longer than all windows of the tests. */
 const startToCloseTimeout = "1 day";
-/** Without one, an activity would keep its slot. */
 const heartbeatTimeout = "1 day";
 
-export async function each(names: string[], options: ActivityOptions = {}): Promise<unknown[]> {
+export async function each(inputs: unknown[], options: ActivityOptions = {}): Promise<unknown[]> {
   const { work } = proxyActivities<Activities>({
     startToCloseTimeout,
     heartbeatTimeout,
     ...options,
   });
-  return await Promise.all(names.map((name) => work(name)));
+  return await Promise.all(inputs.map((input) => work(input)));
 }
 
-export async function parent(names: string[]): Promise<unknown[]> {
-  return await executeChild(each, { args: [names] });
+export async function parent(inputs: unknown[]): Promise<unknown[]> {
+  return await executeChild(each, { args: [inputs] });
 }
 
-export async function local(names: string[]): Promise<unknown[]> {
+export async function local(inputs: unknown[]): Promise<unknown[]> {
   const { work } = proxyLocalActivities<Activities>({ startToCloseTimeout });
-  return await Promise.all(names.map((name) => work(name)));
+  return await Promise.all(inputs.map((input) => work(input)));
 }
