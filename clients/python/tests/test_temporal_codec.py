@@ -6,7 +6,9 @@ import asyncio
 import base64
 import dataclasses
 import logging
+import math
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
 from unittest.mock import patch
 
 import pytest
@@ -15,12 +17,14 @@ from temporalio.api.common.v1 import Payload
 from temporalio.client import Client, WorkflowFailureError
 from temporalio.common import HeaderCodecBehavior
 from temporalio.converter import DataConverter, PayloadCodec
-from temporalio.worker import Replayer, UnsandboxedWorkflowRunner
+from temporalio.worker import ExecuteActivityInput, Replayer, UnsandboxedWorkflowRunner
 
 from turnstile import Turnstile
 from turnstile._jobs.job import scoped
 from turnstile.temporal import TurnstilePlugin
+from turnstile.temporal._activity import _raises_in_thread
 from turnstile.temporal._codec import HeaderCodec
+from turnstile.temporal._plugin import _slots_of
 
 from .temporal_rig import Rig, is_deferred, until_pending, with_rig
 from .temporal_workflows import RunAll, Work
@@ -131,3 +135,13 @@ async def test_without_the_private_hook_the_plugin_warns_and_tenants_still_arriv
             await (await rig.start(Work("a", []), memo=memo_of(rig))).result()
     assert seen == [TENANT]
     assert "header_codec_behavior" in str(warning.call_args_list)
+
+
+@with_rig
+async def test_the_other_private_attributes_have_defaults(rig: Rig) -> None:
+    pool = ThreadPoolExecutor(1)
+    assert _raises_in_thread(ExecuteActivityInput(print, [], pool, {}))
+    assert _slots_of({"tuner": object()}) == math.inf
+    del pool._max_workers
+    settings = TurnstilePlugin()._settings_of({"client": rig.temporal, "activity_executor": pool})
+    assert settings.thread_door is settings.door
