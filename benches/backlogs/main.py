@@ -60,8 +60,7 @@ def main() -> int:
 
 
 def _misses(result: Result) -> Iterator[str]:
-    # A stopping worker hands back hundreds of activities at once. Temporal's dev server, which
-    # shares the cores, then needs seconds to deliver any other task.
+    # A workflow task that is lost on its way to the stopping worker delays its activity.
     idle_bound = 5 if result.system.startswith("temporal") else 2
     bounds = [
         ("jobs lost", result.lost, 0),
@@ -92,9 +91,9 @@ def _misses_beside_plain(results: list[Result]) -> Iterator[str]:
     for it in results:
         if (
             it.mode == "integration"
-            and (ratio := it.seconds / plain.get(it.system, it.seconds)) > 1.15
+            and (ratio := it.seconds / plain.get(it.system, it.seconds)) > 1.1
         ):
-            yield f"{it.system}: time over that of plain `throttle`: {ratio:.2f}, above 1.15"
+            yield f"{it.system}: time over that of plain `throttle`: {ratio:.2f}, above 1.1"
 
 
 def _misses_of_growth(result: Result, smaller: Path) -> Iterator[str]:

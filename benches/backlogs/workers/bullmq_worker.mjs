@@ -1,5 +1,5 @@
 /** A worker process of BullMQ. */
-import { load, record, Refused, runJob, settings } from "./job.mjs";
+import { connectionOf, load, record, Refused, runJob, settings } from "./job.mjs";
 
 const { Queue, Worker } = load("bullmq");
 const { Redis } = load("ioredis");
@@ -10,7 +10,8 @@ function processorOf(name) {
   const processor = (job) => runJob(job.data);
   if (settings.mode === "plain") return processor;
   if (settings.mode === "integration") {
-    return load("@turnstile/client/bullmq").withTurnstile(processor);
+    const options = { connectionOf: (job) => connectionOf(job.data) };
+    return load("@turnstile/client/bullmq").withTurnstile(processor, options);
   }
   // This is BullMQ's "manual rate limit": the queue rests, and the job uses no attempt.
   const queue = new Queue(name, { connection });

@@ -4,7 +4,7 @@ import os
 from typing import Any
 
 from celery import Celery, Task, signals
-from job import MODE, SETTINGS, Message, Refused, record, run_job
+from job import MODE, SETTINGS, Message, Refused, connection_of, record, run_job
 from turnstile import Turnstile
 from turnstile.celery import TurnstileTask
 
@@ -22,7 +22,14 @@ def job(task: Task, message: Message) -> None:
 
 
 if MODE == "integration":
-    app.task(job, name="job", bind=True, base=TurnstileTask, return_queue=SETTINGS["returnQueue"])
+    app.task(
+        job,
+        name="job",
+        bind=True,
+        base=TurnstileTask,
+        connection_of=lambda _, message: connection_of(message),
+        return_queue=SETTINGS["returnQueue"],
+    )
 elif MODE == "plain":
     app.task(job, name="job", bind=True)
 else:

@@ -36,10 +36,14 @@ export async function runJob(job) {
   record("done", job.id);
 }
 
+export function connectionOf({ customer }) {
+  const rateLimit = limitOf(settings.customers[customer]);
+  return { platform: settings.platform, connection: customer, rateLimit };
+}
+
 async function throttledCall(job, index) {
   const customer = settings.customers[job.customer];
-  const rateLimit = limitOf(customer);
-  const connection = { platform: settings.platform, connection: job.customer, rateLimit };
+  const connection = connectionOf(job);
   // An integration knows the job's niceness by itself.
   const options = settings.mode === "plain" ? { niceness: job.niceness } : {};
   if (customer.kind !== "tokens") {

@@ -42,7 +42,7 @@ def record(kind: str, subject: object) -> None:
 def run_job(client: Turnstile | None, job: Message) -> None:
     """Makes all calls of a job from the first, since it saves no progress."""
     record("run", job["id"])
-    connection = _connection(job)
+    connection = connection_of(job)
     for index in range(job["calls"]):
         if client is None:
             _call(job, index)
@@ -56,7 +56,7 @@ def run_job(client: Turnstile | None, job: Message) -> None:
 
 async def run_job_async(client: AsyncTurnstile | None, job: Message) -> None:
     record("run", job["id"])
-    connection = _connection(job)
+    connection = connection_of(job)
     for index in range(job["calls"]):
         if client is None:
             await _call_async(job, index)
@@ -72,7 +72,7 @@ def _has_tokens(job: Message) -> bool:
     return SETTINGS["customers"][job["customer"]]["kind"] == "tokens"
 
 
-def _connection(job: Message) -> Connection:
+def connection_of(job: Message) -> Connection:
     customer = SETTINGS["customers"][job["customer"]]
     if customer["kind"] == "places":
         limit = RateLimit(max_concurrent=customer["count"])
@@ -83,7 +83,7 @@ def _connection(job: Message) -> Connection:
             dimension="tokens" if _has_tokens(job) else "units",
         )
     # An integration knows the job's niceness by itself.
-    niceness = job["niceness"] if MODE == "plain" else 0
+    niceness = job["niceness"] if MODE == "plain" else None
     return Connection(SETTINGS["platform"], job["customer"], niceness=niceness, rate_limit=limit)
 
 

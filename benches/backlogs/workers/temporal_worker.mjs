@@ -1,5 +1,5 @@
 /** A worker process of Temporal in TypeScript. The SDK stops it gracefully on SIGTERM. */
-import { load, record, Refused, runJob, settings } from "./job.mjs";
+import { connectionOf, load, record, Refused, runJob, settings } from "./job.mjs";
 
 const { ApplicationFailure } = load("@temporalio/common");
 const { NativeConnection, Worker } = load("@temporalio/worker");
@@ -32,7 +32,9 @@ function create(taskQueue, slots, more) {
     ...more,
   };
   if (settings.mode === "integration") {
-    options = load("@turnstile/client/temporal").withTurnstile(options);
+    options = load("@turnstile/client/temporal").withTurnstile(options, {
+      connectionOf: ([message]) => connectionOf(message),
+    });
   }
   // The first interceptor also sees the attempts that the integration ends before the job's code.
   const activity = [countDeliveries, ...(options.interceptors?.activity ?? [])];

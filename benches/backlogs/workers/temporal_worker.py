@@ -6,7 +6,7 @@ import signal
 from datetime import timedelta
 from typing import Any
 
-from job import MODE, SETTINGS, Message, Refused, record, run_job_async
+from job import MODE, SETTINGS, Message, Refused, connection_of, record, run_job_async
 from temporalio import activity, client, worker
 from temporalio.exceptions import ApplicationError, ApplicationErrorCategory
 from turnstile import AsyncTurnstile
@@ -50,6 +50,7 @@ async def main() -> None:
     temporal = await client.Client.connect(SETTINGS["server"], interceptors=[CountDeliveries()])
     queues = {"jobs": SETTINGS["slots"]}
     queues |= {name: queue["slots"] for name, queue in SETTINGS["customerQueues"].items()}
+    plugin = TurnstilePlugin(connection_of=lambda args, _: connection_of(*args))
     workers = [
         worker.Worker(
             temporal,
@@ -58,7 +59,7 @@ async def main() -> None:
             activities=[job],
             max_concurrent_activities=slots,
             graceful_shutdown_timeout=timedelta(seconds=SETTINGS["graceSeconds"]),
-            plugins=[TurnstilePlugin()] if MODE == "integration" else [],
+            plugins=[plugin] if MODE == "integration" else [],
         )
         for name, slots in queues.items()
     ]

@@ -7,7 +7,7 @@ export async function runJobs(jobs) {
       activityId: String(job.id),
       taskQueue: job.queue,
       startToCloseTimeout: 1000 * job.timeoutSeconds,
-      // It allows lending, and is so long that plain `throttle` needs no timer.
+      // It is so long that plain `throttle` needs no timer.
       heartbeatTimeout: 1000 * job.timeoutSeconds,
     });
   await Promise.allSettled(jobs.map(run));

@@ -18,7 +18,7 @@ class RunJobs:
                 activity_id=str(job["id"]),
                 task_queue=job["queue"],
                 start_to_close_timeout=timedelta(seconds=job["timeoutSeconds"]),
-                # It allows lending, and is so long that plain `throttle` needs no timer.
+                # It is so long that plain `throttle` needs no timer.
                 heartbeat_timeout=timedelta(seconds=job["timeoutSeconds"]),
             )
             for job in jobs

@@ -1,7 +1,8 @@
 """One worker of a job system, with the integration or with plain ``throttle``.
 
 A job is a list of steps, and each step is one throttled call. The worker appends its events to a
-file: ``ready``, and for each job ``run``, ``call``, and ``done`` or ``failed``.
+file: ``ready``, and for each job ``delivered``, ``ask`` and ``call`` for each step, and ``done`` or
+``failed``. The events ``run`` and ``end`` enclose the code, and have the worker in place of a step.
 """
 
 import json
@@ -10,7 +11,7 @@ import signal
 import sys
 import time
 import uuid
-from collections import Counter
+from collections import Counter, defaultdict
 from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
@@ -23,14 +24,18 @@ from tests.celery_support import _process, running_redis
 
 TEMPORAL = ("temporal-typescript", "temporal-python")
 QUEUES = ("bullmq", "celery")
+TOLERANCE = 0.05
+"""Calls are ranked to within this time."""
 WORKERS = Path(__file__).with_name("workers")
 CLIENTS = Path(os.environ.get("TURNSTILE_TEST_CLIENTS", ROOT / "clients"))
 
 
-def step(connection, count, window=None, *, seconds=0.02, locks=False, **more):
+def step(connection, count, window=None, *, seconds=0.02, locks=False, niceness=None, **more):
     """A call under ``count`` calls in a window, or else under ``count`` concurrent calls."""
     limit = {"requestCount": count, "windowSeconds": window} if window else {"maxConcurrent": count}
-    return {"connection": connection, "rateLimit": limit | more, "seconds": seconds, "locks": locks}
+    stated = {"connection": connection, "rateLimit": limit | more}
+    stated |= {} if niceness is None else {"niceness": niceness}
+    return {"connection": stated, "seconds": seconds, "locks": locks}
 
 
 @dataclass(frozen=True)
@@ -44,6 +49,8 @@ class Options:
     pool: int = 1
     """How many jobs can have the lock at once, as with a pool of connections. Celery has 1."""
     kills: bool = False
+    is_named: bool = True
+    """Whether a job has the connection of its last step in its data."""
     is_plain: bool = False
 
 
@@ -57,7 +64,7 @@ class Service:
     def __init__(self, system, options, stack, folder, node, workflows):
         self.name, self.system, self.count = uuid.uuid4().hex, system, 0
         self._stack, self._folder, self._node, self._workflows = stack, folder, node, workflows
-        self._results, self._messages = [], []
+        self._results, self._messages, self._steps = [], [], []
         server = workflows.address if workflows else stack.enter_context(running_redis(folder))
         self._settings = {
             **vars(options),
@@ -83,7 +90,8 @@ class Service:
             "celery": [sys.executable, "-m", "celery", "--app=celery_tasks", "worker", *flags],
         }[self.system]
         variables = {"TURNSTILE_NODES": self._node, "PYTHONPATH": f"{WORKERS}:{CLIENTS}/python/src"}
-        self.log = self._folder / f"worker-{len(self.events('ready'))}.log"
+        variables["WORKER"] = str(len(self.events("ready")))
+        self.log = self._folder / f"worker-{variables['WORKER']}.log"
         self._worker = self._stack.enter_context(_process(command, self.log, **variables))
 
     def await_worker(self):
@@ -95,7 +103,8 @@ class Service:
         Activities may have their own ``attempts`` and ``timeout``.
         """
         self.await_worker()
-        messages = [{"id": self.count + index, "steps": steps} for index, steps in enumerate(jobs)]
+        messages = [self._message(self.count + index, steps) for index, steps in enumerate(jobs)]
+        self._steps += jobs
         self.count, began = self.count + len(jobs), time.monotonic()
         if self._workflows:
             self._workflow = self._workflows.start(messages, self._settings | options)
@@ -110,21 +119,22 @@ class Service:
             wait_until(lambda: not file.exists(), what="the new jobs")
         return began
 
+    def _message(self, job, steps):
+        steps = [it | {"connection": it["connection"] | {"platform": self.name}} for it in steps]
+        named = {"connection": steps[-1]["connection"]} if self._settings["is_named"] else {}
+        return {"id": job, "steps": steps, **named}
+
     def _send_tasks(self, messages):
         with celery.Celery(broker=self._settings["server"], set_as_current=False) as app:
             for message in messages:
                 app.send_task("job", [message], task_id=f"job-{message['id']}-")
 
-    def await_heartbeats(self, count):
-        def have_arrived():
-            described = self._workflows.call(self._workflow.describe()).raw_description
-            pending = described.pending_activities
-            return sum(it.HasField("last_heartbeat_time") for it in pending) >= count
-
-        wait_until(have_arrived, what=f"the heartbeats of {count} activities")
-
-    def terminate_workflow(self):
-        self._workflows.call(self._workflow.terminate())
+    def deploy(self):
+        """Starts another worker, and then stops the present one gracefully."""
+        previous = self._worker
+        self._start_worker()
+        self.await_worker()
+        previous.terminate()
 
     def replace_worker(self):
         """Kills the worker, and starts another one."""
@@ -160,6 +170,32 @@ class Service:
     def repeats(self):
         counts = Counter((event.job, event.step) for event in self.events("call"))
         return counts.total() - len(counts)
+
+    def reruns(self):
+        return len(self.events("run")) - len(self.jobs("run"))
+
+    def most_at_work(self):
+        """The highest number of jobs whose code one worker has had open at once."""
+        changes = [(it.at, 1, it.step) for it in self.events("run")]
+        changes += [(it.at, -1, it.step) for it in self.events("end")]
+        now, most = Counter(), 0
+        for _, change, worker in sorted(changes):
+            now[worker] += change
+            most = max(most, now[worker])
+        return most
+
+    def passing_share(self):
+        """The share of calls that start before an older one of their connection and niceness."""
+        asked = {(it.job, it.step): it.at for it in self.events("ask")}
+        queues = defaultdict(list)
+        for at, job, index in self.events("call"):
+            queues[str(self._steps[job][index]["connection"])].append((asked[job, index], at))
+        passing = sum(
+            any(older < ask - TOLERANCE and later > call + TOLERANCE for older, later in calls)
+            for calls in queues.values()
+            for ask, call in calls
+        )
+        return passing / len(asked)
 
     def finish(self):
         """Waits for the end of all jobs, and returns those that have failed."""

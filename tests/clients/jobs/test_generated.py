@@ -17,10 +17,11 @@ VALUES = {
     "timeout": ("long", "short"),
     "heartbeats": (False, True),
     "locks": (False, True),
-    "kills": (False, True),
+    "is_named": (False, True),
+    "stop": ("none", "deploy", "kill"),
 }
-# Few of those settings let a job give up its slot, so these get their own pairs.
-YIELDING = VALUES | {"slots": (4, 100), "attempts": (0,), "heartbeats": (True,)}
+# Few of those settings let a job make way, so these get their own pairs.
+MAKING_WAY = VALUES | {"slots": (4, 100), "attempts": (0,), "is_named": (True,)}
 
 WINDOW = 2
 
@@ -38,8 +39,8 @@ def cover(values):
 
 
 def cases():
-    settings = [*cover(YIELDING), *cover(VALUES)]
-    short = next(it for it in settings if it["slots"] == 4 and not it["kills"])
+    settings = [*cover(MAKING_WAY), *cover(VALUES)]
+    short = next(it for it in settings if it["slots"] == 4 and it["stop"] == "deploy")
     for system in (*TEMPORAL, *QUEUES):
         for setting in settings:
             name = "-".join([system, *(f"{name}_{value}" for name, value in setting.items())])
@@ -70,7 +71,8 @@ def test_a_backlog_ends_as_with_plain_throttle(start, setting):
     # A short timeout is a little more than a job needs in its slot with plain `throttle`. After a
     # kill, activities without heartbeats wait for all of a long one.
     short = 45 if setting["slots"] == 100 else 15
-    options = {name: setting[name] for name in ("slots", "attempts", "kills")}
+    options = {name: setting[name] for name in ("slots", "attempts", "is_named")}
+    options |= {"kills": setting["stop"] == "kill", "deploys": setting["stop"] == "deploy"}
     options["timeout"] = short if setting["timeout"] == "short" and IS_LONG else 60
     options["heartbeat_timeout"] = (10 if IS_LONG else 60) * setting["heartbeats"]
     compare(start, jobs_of(setting), **options)

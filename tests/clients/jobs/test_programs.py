@@ -1,6 +1,5 @@
-"""Ordinary programs that an integration could harm, and the gain that it must keep."""
+"""Ordinary programs that an integration could harm."""
 
-import time
 import urllib.request
 
 import pytest
@@ -10,8 +9,6 @@ from comparison import compare
 from service import QUEUES, TEMPORAL, step
 
 HOUR = 3600
-SAFE = {"heartbeat_timeout": 5 * PATIENCE, "timeout": 1000 * HOUR}
-NOTABLE_WAIT = 2
 long = pytest.mark.long
 
 
@@ -43,9 +40,8 @@ def test_three_attempts_suffice_for_a_backlog(start):
 
 @long
 @systems(*TEMPORAL)
-@pytest.mark.parametrize("options", [{}, SAFE], ids=["defaults", "lending"])
-def test_the_holder_of_a_lock_does_not_wait_for_the_slots_of_its_waiters(start, options):
-    compare(start, [[step("users", 3, 1, locks=True)] * 3] * 12, **options)
+def test_the_holder_of_a_lock_does_not_wait_for_the_slots_of_its_waiters(start):
+    compare(start, [[step("users", 3, 1, locks=True)] * 3] * 12)
 
 
 @long
@@ -53,15 +49,15 @@ def test_the_holder_of_a_lock_does_not_wait_for_the_slots_of_its_waiters(start, 
 @pytest.mark.parametrize("pool", [2, 8])
 def test_activities_that_have_not_begun_do_not_keep_the_pool_from_those_that_have(start, pool):
     pooled, plain = step("crm", 16, 2, locks=True), step("crm", 16, 2)
-    compare(start, [[pooled, plain, plain, pooled]] * 45, pool=pool, **SAFE)
+    compare(start, [[pooled, plain, plain, pooled]] * 45, pool=pool)
 
 
 @long
 @systems(*TEMPORAL)
-def test_an_activity_with_one_attempt_does_not_time_out_behind_a_lent_backlog(start):
-    service = start(**SAFE)
+def test_an_activity_with_one_attempt_does_not_time_out_behind_a_backlog(start):
+    service = start()
     service.add(*[[step("crm", 4, 1)]] * 60)
-    service.await_jobs("run", 50)
+    service.await_jobs("done", 8)
     service.add(*[[step("crm", 4, 1)]] * 8, attempts=1, timeout=5)
     assert not service.finish()
 
@@ -70,29 +66,6 @@ def test_an_activity_with_one_attempt_does_not_time_out_behind_a_lent_backlog(st
 @systems(*TEMPORAL)
 def test_the_first_activities_of_a_worker_keep_their_time_for_long_work(start):
     compare(start, [[step("crm", 2, 2, seconds=7)]] * 16, timeout=10, heartbeat_timeout=10)
-
-
-@systems(*TEMPORAL)
-def test_without_a_heartbeat_timeout_a_kill_strands_only_the_activities_in_slots(start, waiting):
-    service = start(timeout=1000 * HOUR)
-    service.add(*[[step("crm", 2, HOUR, headroom={"reserve": 1})]] * 12)
-    wait_until(lambda: waiting(service, "crm") >= 4)
-    advice = ("keeps its slot", "waits beside the reserve")
-    wait_until(lambda: all(it in service.log.read_text() for it in advice), what="the warnings")
-    assert [service.log.read_text().count(it) for it in advice] == [1, 1]
-    service.replace_worker()
-    assert len(service.jobs("run") - service.jobs("done")) == 4
-
-
-@systems(*TEMPORAL)
-def test_the_backlog_of_a_terminated_workflow_leaves_before_its_next_heartbeat(start, waiting):
-    service = start(**SAFE)
-    service.add(*[[step("crm", 1, HOUR)]] * 12)
-    # The SDK sends the first heartbeat immediately, and the next one after a minute.
-    service.await_heartbeats(9)
-    assert waiting(service, "crm") > 4
-    service.terminate_workflow()
-    wait_until(lambda: waiting(service, "crm") <= 4, 45)
 
 
 @systems(*QUEUES, *(pytest.param(it, marks=long) for it in TEMPORAL))
@@ -104,7 +77,7 @@ def test_a_job_creates_one_ticket_before_it_waits_for_another_platform(start):
 @long
 @systems(*TEMPORAL, *QUEUES)
 def test_more_busy_customers_than_slots_repeat_no_call(start):
-    compare(start, [[step(f"crm-{job % 12}", 3, 3)] * 5 for job in range(24)], **SAFE)
+    compare(start, [[step(f"crm-{job % 12}", 3, 3)] * 5 for job in range(24)])
 
 
 @systems(*QUEUES)
@@ -113,13 +86,10 @@ def test_a_worker_with_one_slot_keeps_the_order_of_its_jobs(start, waiting, rese
     service.add(*[[step("crm", 3, HOUR)]] * 4)
     service.await_jobs("run", 4)
     wait_until(lambda: waiting(service, "crm") == 1)
-    notable_at = time.monotonic() + NOTABLE_WAIT
-    wait_until(lambda: time.monotonic() > notable_at)
     reset(service, "crm")
     service.add(*[[step("crm", 3, HOUR)]] * 2)
     assert not service.finish()
     assert [call.job for call in service.events("call")] == list(range(6))
-    assert service.log.read_text().count("to let other") == 1
 
 
 @systems(*QUEUES)
@@ -137,29 +107,4 @@ def test_jobs_that_share_one_concurrency_slot_start_in_their_order(start, waitin
 @long
 @systems(*TEMPORAL, *QUEUES)
 def test_no_concurrency_slot_stays_idle_for_a_deferred_job(start):
-    compare(start, [[step("crm", 2, seconds=3)]] * 12, **SAFE)
-
-
-BACKLOGS = {
-    "one_call": [step("crm", 10, 5)],
-    "pages": [step("crm", 10, 5)] * 4,
-    "two_platforms": [step("tracker", 1000, 1), step("crm", 5, 5)],
-}
-
-
-@long
-@systems(*TEMPORAL, *QUEUES)
-@pytest.mark.parametrize("backlog", BACKLOGS)
-def test_the_job_of_an_idle_customer_starts_soon_behind_a_backlog(start, backlog):
-    service = start(**SAFE)
-    began = service.add(*[BACKLOGS[backlog]] * 60)
-    waits = []
-    # In the first window, a worker cannot know yet that jobs wait between their calls.
-    for seconds in (11.5, 13, 16.5, 22):
-        wait_until(lambda seconds=seconds: time.monotonic() > began + seconds)
-        added = service.add([step("idle", 10, 1)])
-        wait_until(lambda: service.count - 1 in service.jobs("call"))
-        waits += [it.at - added for it in service.events("call") if it.job == service.count - 1]
-    print(f"{max(waits):.2f} s for the idle customer")
-    assert max(waits) < 2
-    assert service.repeats() == 0
+    compare(start, [[step("crm", 2, seconds=3)]] * 12)

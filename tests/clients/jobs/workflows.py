@@ -9,8 +9,13 @@ from datetime import timedelta
 from harness import PATIENCE
 from temporalio import worker, workflow
 from temporalio.client import Client
-from temporalio.common import RetryPolicy
+from temporalio.common import Priority, RetryPolicy
 from tests.temporal_server import running_temporal
+
+
+def _priority_of(job):
+    niceness = job["steps"][-1]["connection"].get("niceness")
+    return Priority(None if niceness is None else min(niceness + 1, 5))
 
 
 @workflow.defn(sandboxed=False)
@@ -24,7 +29,10 @@ class RunJobs:
             "heartbeat_timeout": timedelta(seconds=settings["heartbeatTimeout"]),
             "retry_policy": RetryPolicy(maximum_attempts=settings["attempts"]),
         }
-        activities = [workflow.execute_activity("job", job, **options) for job in jobs]
+        activities = [
+            workflow.execute_activity("job", job, priority=_priority_of(job), **options)
+            for job in jobs
+        ]
         errors = await asyncio.gather(*activities, return_exceptions=True)
         return [job["id"] for job, error in zip(jobs, errors, strict=True) if error]
 

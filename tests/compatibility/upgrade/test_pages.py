@@ -51,7 +51,6 @@ slack = turnstile.Connection("slack", "acme", rate_limit=turnstile.RateLimit(9, 
 
 # The whole program, in which BLOCK stands for the code of the page.
 PYTHON_CONTEXTS = {
-    "docs/job-systems/deferrals.md:1": SLACK + "fetch_avatar = str\nBLOCK\nassert avatar == ''",
     "docs/processes.md:2": SLACK
     + "signal.signal(signal.SIGTERM, print)\nBLOCK\nsignal.raise_signal(signal.SIGTERM)",
     "docs/sdks.md:1": SLACK + "BLOCK\nassert client_for(slack, 'token').models.list().data == []",
@@ -81,12 +80,6 @@ const turnstile = defaultTurnstile();
 BLOCK
 console.log((await api.get("https://api.github.com")).status); // 200
 """,
-    "docs/job-systems/bullmq.md:2": GITHUB
-    + """import { dismissDeferral, throttle } from "@turnstile/client";
-const fetchAvatar = () => "avatar";
-BLOCK
-console.log(avatar); // avatar
-""",
     # The fourth recipe needs a version of its SDK that the tests lack, so it is only loaded.
     **{f"docs/sdks.md:{number}": SDK_CLIENT for number in (1, 2, 3, 5, 6)},
     "docs/testing.md:1": """import { afterEach, beforeEach, test } from "node:test";
@@ -96,6 +89,9 @@ BLOCK""",
 
 # These use no package of Turnstile.
 WITHOUT_PACKAGE = ("docs/gateway.md", "docs/platforms.md")
+
+# These call `dismiss_deferral` or `dismissDeferral`. The changelog has the upgrade step.
+REMOVED = ("docs/job-systems/deferrals.md:1", "docs/job-systems/bullmq.md:2")
 
 # These need a server of their job system, and have tests of their own.
 CELERY, TEMPORAL = "docs/job-systems/celery.md", "docs/job-systems/temporal-python.md"
@@ -178,7 +174,8 @@ def run_block(name: str, program: Path, platform: str, variables: dict[str, str]
 
 
 @pytest.mark.parametrize(
-    "name", [it for it in PYTHON if not it.startswith((*WITHOUT_PACKAGE, CELERY, TEMPORAL))]
+    "name",
+    [it for it in PYTHON if not it.startswith((*WITHOUT_PACKAGE, *REMOVED, CELERY, TEMPORAL))],
 )
 def test_a_python_block_runs(
     name: str, platform: str, variables: dict[str, str], tmp_path: Path
@@ -190,7 +187,7 @@ def test_a_python_block_runs(
 
 
 @pytest.mark.parametrize(
-    "name", [it for it in TYPESCRIPT if not it.startswith((*WITHOUT_PACKAGE, *EXCERPTS))]
+    "name", [it for it in TYPESCRIPT if not it.startswith((*WITHOUT_PACKAGE, *REMOVED, *EXCERPTS))]
 )
 def test_a_typescript_block_runs(
     name: str, platform: str, variables: dict[str, str], project: Path
@@ -295,7 +292,7 @@ def test_tsc_accepts_the_typescript_programs_and_examples(project: Path) -> None
     (project / "old_limiter.d.ts").write_text("export const oldLimiter: any;")
     fragments = {TYPESCRIPT[it] for it in TYPESCRIPT if it in TYPESCRIPT_CONTEXTS}
     for number, (name, code) in enumerate(blocks("ts").items()):
-        if code not in fragments and not name.startswith(EXCERPTS):
+        if code not in fragments and not name.startswith((*REMOVED, *EXCERPTS)):
             (project / f"{Path(name).stem}_{number}.mts").write_text(code)
     compile_typescript(project, "--noEmit", "--types", "node", worker, *service.glob("*.ts"))
 

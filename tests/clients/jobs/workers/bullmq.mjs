@@ -15,16 +15,26 @@ const worker = new Worker("jobs", settings.isPlain ? processor : withTurnstile(p
   // By default, BullMQ needs a minute to find the jobs of a killed worker.
   ...(settings.kills && { lockDuration: 5000, stalledInterval: 1000 }),
 });
+worker.on("active", (job) => record("delivered", job.data.id));
 worker.on("failed", (job) => job?.finishedOn && record("failed", job.data.id));
+let isStopping = false;
+process.once("SIGTERM", async () => {
+  isStopping = true;
+  await worker.close();
+  process.exit();
+});
 await worker.waitUntilReady();
 record("ready", process.pid);
 
 const queue = new Queue("jobs", { connection });
-const opts = { attempts: settings.attempts || 1000 };
-for (;;) {
+const optionsOf = ({ steps }) => ({
+  attempts: settings.attempts || 1000,
+  priority: steps.at(-1).connection.niceness,
+});
+while (!isStopping) {
   await setTimeout(20);
   if (!existsSync("jobs.json")) continue;
   const jobs = JSON.parse(readFileSync("jobs.json", "utf8"));
-  await queue.addBulk(jobs.map((data) => ({ name: "job", data, opts })));
+  await queue.addBulk(jobs.map((data) => ({ name: "job", data, opts: optionsOf(data) })));
   rmSync("jobs.json");
 }

@@ -8,7 +8,7 @@ from functools import partial
 from pathlib import Path
 
 from celery import Celery, Task, signals
-from steps import SETTINGS, connection_of, record
+from steps import SETTINGS, record, running
 from turnstile import Turnstile
 from turnstile.celery import TurnstileTask
 
@@ -47,14 +47,14 @@ def call(job, index, seconds):
     max_retries=(SETTINGS["attempts"] or 1000) - 1,
 )
 def job(message):
-    record("run", message["id"])
-    for index, step in enumerate(message["steps"]):
-        with fair_lock() if step["locks"] else nullcontext():
-            client.throttle(
-                connection_of(step), partial(call, message["id"], index, step["seconds"])
-            )
-    record("done", message["id"])
+    with running(message["id"]):
+        for index, step in enumerate(message["steps"]):
+            with fair_lock() if step["locks"] else nullcontext():
+                record("ask", message["id"], index)
+                work = partial(call, message["id"], index, step["seconds"])
+                client.throttle(step["connection"], work)
 
 
 signals.worker_ready.connect(lambda **_: record("ready", os.getpid()), weak=False)
+signals.task_prerun.connect(lambda args, **_: record("delivered", args[0]["id"]), weak=False)
 signals.task_failure.connect(lambda args, **_: record("failed", args[0]["id"]), weak=False)

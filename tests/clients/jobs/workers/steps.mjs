@@ -24,14 +24,20 @@ export function record(kind, job, step = 0) {
 }
 
 export async function runJob({ id, steps }) {
-  record("run", id);
-  for (const [index, { connection, rateLimit, seconds, locks }] of steps.entries()) {
-    const call = () =>
-      throttle({ platform: settings.name, connection, rateLimit }, () => {
-        record("call", id, index);
-        return setTimeout(seconds * 1000);
-      });
-    await (locks ? withLock(call) : call());
+  record("run", id, process.env.WORKER);
+  try {
+    for (const [index, { connection, seconds, locks }] of steps.entries()) {
+      const call = () => {
+        record("ask", id, index);
+        return throttle(connection, () => {
+          record("call", id, index);
+          return setTimeout(seconds * 1000);
+        });
+      };
+      await (locks ? withLock(call) : call());
+    }
+  } finally {
+    record("end", id, process.env.WORKER);
   }
   record("done", id);
 }

@@ -3,6 +3,7 @@
 import json
 import os
 import time
+from contextlib import contextmanager
 from pathlib import Path
 
 SETTINGS = json.loads(Path("settings.json").read_text())
@@ -13,5 +14,11 @@ def record(kind, job, step=0):
     os.write(_EVENTS, f"{time.monotonic()} {kind} {job} {step}\n".encode())
 
 
-def connection_of(step):
-    return {"platform": SETTINGS["name"], **{key: step[key] for key in ("connection", "rateLimit")}}
+@contextmanager
+def running(job):
+    record("run", job, os.environ["WORKER"])
+    try:
+        yield
+    finally:
+        record("end", job, os.environ["WORKER"])
+    record("done", job)

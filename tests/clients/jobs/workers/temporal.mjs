@@ -19,6 +19,13 @@ const options = {
   activities: { job },
   maxConcurrentActivityTaskExecutions: settings.slots,
 };
-const worker = await Worker.create(settings.isPlain ? options : withTurnstile(options));
+const own = settings.isPlain ? options : withTurnstile(options);
+const execute = (input, next) => {
+  record("delivered", input.args[0].id);
+  return next(input);
+};
+// Only the first interceptor sees the attempts that make way.
+const activity = [() => ({ inbound: { execute } }), ...(own.interceptors?.activity ?? [])];
+const worker = await Worker.create({ ...own, interceptors: { activity } });
 record("ready", process.pid);
 await worker.run();

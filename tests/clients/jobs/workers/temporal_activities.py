@@ -2,10 +2,12 @@
 
 import asyncio
 import os
+import signal
 from contextlib import nullcontext
+from datetime import timedelta
 from functools import partial
 
-from steps import SETTINGS, connection_of, record
+from steps import SETTINGS, record, running
 from temporalio import activity, client, worker
 from turnstile import AsyncTurnstile
 from turnstile.temporal import TurnstilePlugin
@@ -27,28 +29,45 @@ async def send_heartbeats():
 
 @activity.defn
 async def job(message):
-    record("run", message["id"])
     heartbeats = asyncio.create_task(send_heartbeats())
     try:
-        for index, step in enumerate(message["steps"]):
-            async with lock if step["locks"] else nullcontext():
-                work = partial(call, message["id"], index, step["seconds"])
-                await turnstile.throttle(connection_of(step), work)
+        with running(message["id"]):
+            for index, step in enumerate(message["steps"]):
+                async with lock if step["locks"] else nullcontext():
+                    record("ask", message["id"], index)
+                    work = partial(call, message["id"], index, step["seconds"])
+                    await turnstile.throttle(step["connection"], work)
     finally:
         heartbeats.cancel()
-    record("done", message["id"])
+
+
+class Deliveries(client.Interceptor, worker.Interceptor):
+    """A client's interceptors go first, so this one sees the attempts that make way."""
+
+    def intercept_activity(self, inner):
+        return Delivery(inner)
+
+
+class Delivery(worker.ActivityInboundInterceptor):
+    async def execute_activity(self, attempt):
+        record("delivered", attempt.args[0]["id"])
+        return await super().execute_activity(attempt)
 
 
 async def main():
-    running = worker.Worker(
-        await client.Client.connect(SETTINGS["server"]),
+    own = worker.Worker(
+        await client.Client.connect(SETTINGS["server"], interceptors=[Deliveries()]),
         task_queue=SETTINGS["name"],
         activities=[job],
         max_concurrent_activities=SETTINGS["slots"],
+        graceful_shutdown_timeout=timedelta(minutes=1),
         plugins=[] if SETTINGS["isPlain"] else [TurnstilePlugin()],
     )
-    record("ready", os.getpid())
-    await running.run()
+    stopped = asyncio.Event()
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stopped.set)
+    async with own:
+        record("ready", os.getpid())
+        await stopped.wait()
 
 
 asyncio.run(main())
