@@ -50,6 +50,7 @@ export abstract class Throttler implements AsyncDisposable {
   readonly #look: Look = (request) => this.look(request);
 
   /** Asks for the turn of a job. Without a cluster, each job's turn is now. */
+  // eslint-disable-next-line @typescript-eslint/no-unused-vars -- The real client sends it.
   protected look(_request: ParsedRequest): Promise<unknown> {
     return Promise.resolve();
   }

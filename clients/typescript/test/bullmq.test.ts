@@ -304,6 +304,17 @@ test("a call that waits outlasts the closing of its worker", WITH_REDIS, async (
   assert.deepEqual([returnvalue, attemptsStarted], ["called", 1]);
 });
 
+test("a job that does not show its worker waits as with plain throttle", WITH_REDIS, async (t) => {
+  const { fake, queue, work, reach } = await exhausted(t);
+  const processor = withTurnstile(() => fake.throttle(github, () => 0));
+  const hidden = { queue: { value: undefined }, queueName: { value: "imports" } };
+  work((job) => processor(Object.create(job, hidden) as Job));
+  await queue.add("page", github);
+  await until("the job waits", () => fake.waiting.length === 1);
+  await fake.advance(HOUR);
+  await reach("completed", 1);
+});
+
 test("wrong arguments and an unsupported BullMQ are refused at the start", (t) => {
   const processor = () => Promise.resolve();
   const refused = (options: object, message: RegExp) => {

@@ -175,7 +175,7 @@ export class Job {
     options: TryOptions,
   ): ParsedRequest {
     const label = options.label === undefined ? this.label : request.label;
-    const hasNiceness = (options.niceness ?? connection.niceness ?? undefined) !== undefined;
+    const hasNiceness = typeof (options.niceness ?? connection.niceness) === "number";
     if (hasNiceness) return { ...request, label };
     const { niceness = request.niceness, causeWatcher } = this.#options;
     return { ...request, label, niceness, causeWatcher };
