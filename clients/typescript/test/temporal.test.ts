@@ -433,7 +433,7 @@ test("the code on the page about Temporal is a part of the example, which runs",
     const text = await readFile(new URL(`../../../../${path}`, import.meta.url), "utf8");
     return text.replaceAll(/^ +/gm, "");
   };
-  const files = ["src/worker", "src/activities", "src/bundle", "src/connections", "scenario/main"];
+  const files = ["src/worker", "src/activities", "src/bundle", "src/connections", "src/workflows"];
   const sources = await Promise.all(
     files.map((file) => read(`examples/connectors-worker/${file}.ts`)),
   );
