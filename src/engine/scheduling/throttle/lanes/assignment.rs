@@ -237,7 +237,7 @@ impl Lanes {
             let call = Granted { request: waiter.request, number: numbers.next_grant() };
             self.charge_scopes(step.now, slots.charge, id, call);
             self.requests.remove(step.now.ledger, &mut self.accounts, id);
-            self.job_sizes.granted(waiter.terms.cost);
+            self.job_sizes.granted(&waiter.terms);
             recipients.push(waiter);
         }
         recipients

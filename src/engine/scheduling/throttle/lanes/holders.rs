@@ -179,7 +179,7 @@ impl Lanes {
         look: &Waiter<T>,
     ) -> EntryId {
         self.used_at = now.ledger;
-        self.job_sizes.note_look(now.ledger, !self.jobs.is_empty());
+        self.job_sizes.note_look(now.ledger, look.terms.niceness, !self.jobs.is_empty());
         let position = look.position();
         let id =
             self.jobs.insert(now.ledger, &mut self.accounts, &look.terms, position, State::Away);

@@ -2,7 +2,8 @@
 //! looks.
 //!
 //! A look states one call without tokens, but its job may make ten calls of a thousand tokens.
-//! Calls do not name their jobs, so all granted calls count.
+//! Calls do not name their jobs, so all granted calls count, unless they are less urgent than all
+//! jobs. Such calls only use what the jobs leave, so late turns would make the average ever larger.
 //!
 //! Promises: a job counts as at least one call. The average prefers to underestimate, because an
 //! early job only looks again, while a late job leaves capacity unused.
@@ -11,6 +12,8 @@ use super::super::UNUSED_FOR;
 use super::super::load::Load;
 use crate::base::time::LedgerTime;
 use crate::model::cost::Cost;
+use crate::model::rate::Niceness;
+use crate::model::terms::Terms;
 
 /// The sums are halved when this many jobs are counted, so that old jobs decay exponentially.
 const MAX_JOBS: u64 = 32;
@@ -26,15 +29,22 @@ pub(in crate::scheduling::throttle) struct JobSizes {
     used: Load,
     calls_since_start: u64,
     looked_at: LedgerTime,
+    least_urgent_job: Option<Niceness>,
 }
 
 impl JobSizes {
     /// Starts afresh after a time without jobs, whose calls were those of other callers.
-    pub(super) fn note_look(&mut self, now: LedgerTime, has_waiting_jobs: bool) {
+    pub(super) fn note_look(
+        &mut self,
+        now: LedgerTime,
+        niceness: Niceness,
+        has_waiting_jobs: bool,
+    ) {
         if !has_waiting_jobs && self.looked_at + UNUSED_FOR <= now {
             *self = Self::default();
         }
         self.looked_at = now;
+        self.least_urgent_job = self.least_urgent_job.max(Some(niceness));
     }
 
     pub(super) fn begun(&mut self) {
@@ -47,9 +57,11 @@ impl JobSizes {
         self.calls_since_start = 0;
     }
 
-    pub(super) fn granted(&mut self, cost: Cost) {
-        self.used = self.used + Load::of(cost);
-        self.calls_since_start += 1;
+    pub(super) fn granted(&mut self, call: &Terms) {
+        if Some(call.niceness) <= self.least_urgent_job {
+            self.used = self.used + Load::of(call.cost);
+            self.calls_since_start += 1;
+        }
     }
 
     pub(super) fn given_back(&mut self, cost: Cost) {

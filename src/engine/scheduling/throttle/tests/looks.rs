@@ -189,6 +189,17 @@ fn jobs_count_with_the_calls_of_recent_jobs_but_not_with_earlier_calls() {
 }
 
 #[test]
+fn less_urgent_calls_do_not_count_as_those_of_jobs() {
+    let limit = bare(40, 10);
+    let mut owner = Owner::new();
+    owner.ask(0, under(limit, look()));
+    for request in 1..=40 {
+        owner.grants(0, under(limit, at_niceness(request, 6)));
+    }
+    assert_eq!(owner.turn_behind_a_hundred(0, limit) / 10_000, 1 + 100 / 40);
+}
+
+#[test]
 fn the_size_of_jobs_follows_a_change() {
     let limit = bare(40, 10);
     let mut owner = Owner::new();
