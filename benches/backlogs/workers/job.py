@@ -83,8 +83,8 @@ def connection_of(job: Message) -> Connection:
             dimension="tokens" if _has_tokens(job) else "units",
         )
     # An integration knows the job's niceness by itself.
-    niceness = job["niceness"] if MODE == "plain" else None
-    return Connection(SETTINGS["platform"], job["customer"], niceness=niceness, rate_limit=limit)
+    stated = {"niceness": job["niceness"]} if MODE == "plain" else {}
+    return Connection(SETTINGS["platform"], job["customer"], rate_limit=limit, **stated)
 
 
 def _call(job: Message, index: int) -> int:
