@@ -1,5 +1,5 @@
 /** A worker process of BullMQ. */
-import { connectionOf, load, record, Refused, runJob, settings } from "./job.mjs";
+import { closeClient, connectionOf, load, record, Refused, runJob, settings } from "./job.mjs";
 
 const { Queue, Worker } = load("bullmq");
 const { Redis } = load("ioredis");
@@ -39,6 +39,7 @@ const workers = [
 ];
 process.once("SIGTERM", async () => {
   await Promise.all(workers.map((worker) => worker.close()));
+  await closeClient();
   process.exit();
 });
 await Promise.all(workers.map((worker) => worker.waitUntilReady()));

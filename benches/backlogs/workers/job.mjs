@@ -23,6 +23,11 @@ export class Refused extends Error {
   }
 }
 
+/** A worker that exits without it may leave a hold behind until its lease expires. */
+export async function closeClient() {
+  await client?.close();
+}
+
 export function record(kind, subject) {
   writeSync(events, `${(Number(process.hrtime.bigint()) / 1e9).toFixed(4)} ${kind} ${subject}\n`);
 }

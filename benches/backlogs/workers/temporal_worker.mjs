@@ -1,5 +1,5 @@
 /** A worker process of Temporal in TypeScript. The SDK stops it gracefully on SIGTERM. */
-import { connectionOf, load, record, Refused, runJob, settings } from "./job.mjs";
+import { closeClient, connectionOf, load, record, Refused, runJob, settings } from "./job.mjs";
 
 const { ApplicationFailure } = load("@temporalio/common");
 const { NativeConnection, Worker } = load("@temporalio/worker");
@@ -48,4 +48,5 @@ const workers = await Promise.all([
 const running = workers.map((worker) => worker.run());
 record("ready", process.pid);
 await Promise.all(running);
+await closeClient();
 process.exit();
