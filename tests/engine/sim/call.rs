@@ -148,7 +148,7 @@ impl World {
             id: RequestId::new(self.random.random()),
             terms: Terms {
                 retryable,
-                is_look: is_job && self.random.random_ratio(1, 4),
+                is_look: is_job && self.random.random_ratio(1, 6),
                 niceness: Niceness::new(self.random.random_range(0..4)),
                 cost: Cost::of(units).with_tokens(draw_tokens(&mut self.random, described)),
                 limits,

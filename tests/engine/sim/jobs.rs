@@ -109,7 +109,13 @@ impl World {
         if ticket.is_some() {
             call.deferred_at.get_or_insert(self.now);
             call.request.ticket = ticket;
-            let polls = self.random.random_ratio(if call.request.terms.is_look { 3 } else { 1 }, 4);
+            // A look gives up the capacity that is kept for a deferred call. The check of progress
+            // needs such calls at the connection that has every feature.
+            let in_four = match call.request.terms.is_look {
+                true => 3,
+                false => u32::from(!has_everything(&call.request.key)),
+            };
+            let polls = self.random.random_ratio(in_four, 4);
             call.request.terms.is_look = polls;
             self.recorder.coverage.polls += u64::from(polls);
         }
