@@ -74,7 +74,7 @@ async function setUp(t: TestContext, options: Partial<DoorOptions> = {}) {
     while (visitors.length < count) visitors.push(await arrive(way, job));
     return visitors;
   };
-  return { advance, turnstile, arrive, arriveAll };
+  return { advance, turnstile, door, arrive, arriveAll };
 }
 
 function wayTo(one: AnyConnection = connection(1, HOUR)): Way {
@@ -168,6 +168,40 @@ test("a lane whose limit has capacity gets every slot", async (t) => {
   const visitors = await arriveAll(4, wayTo());
   advance(1000);
   await until("all jobs begin", () => begun(visitors).every(Boolean));
+});
+
+test("after a long pause, a lane has its share for only one window", async (t) => {
+  const { advance, turnstile, door, arriveAll } = await setUp(t);
+  const paused = connection(1000, 10);
+  await turnstile.penalize(paused, HOUR);
+  await door.run(jobWith(), wayTo(paused), async () => {
+    const waiting = turnstile.acquire(paused);
+    advance(HOUR * 1000);
+    await turnstile.advance(HOUR);
+    await waiting;
+  });
+
+  const visitors = await arriveAll(4, wayTo(paused));
+  advance(9000);
+  await setImmediate();
+  assert.deepEqual(begun(visitors), [true, true, false, false]);
+  advance(1000);
+  await until("all jobs begin", () => begun(visitors).every(Boolean));
+});
+
+test("a job that begins before its worker knows a client leaves the line at its first call", async () => {
+  const [turnstile, one] = [new ScriptedTurnstile(), connection(10, HOUR)];
+  const job = jobWith({ handover: { turnTicket: "stored" } });
+  await new Door({ slots: () => 4 }).run(job, wayTo(one), async () => {
+    await turnstile.acquire(one);
+    await turnstile.acquire(one);
+  });
+  const looks = turnstile.looks.map((it) => [
+    it.ticket,
+    it.deferAfterNanos !== 0n,
+    it.timeoutNanos,
+  ]);
+  assert.deepEqual(looks, [["stored", true, undefined]]);
 });
 
 test("a job makes way when its stay has lasted too long", async (t) => {

@@ -5,6 +5,7 @@ import time
 import pytest
 from harness import PATIENCE, labels, wait_until
 
+from comparison import compare
 from service import QUEUES, TEMPORAL, step
 
 HOUR = 3600
@@ -57,6 +58,12 @@ def test_calls_keep_their_order_with_several_backlogs(start, is_named):
     print(f"{service.passing_share():.2%} of the calls pass an older one")
     assert service.passing_share() < 0.01
     assert service.reruns() == 0
+
+
+@long
+@pytest.mark.parametrize("deploys", [False, True], ids=["one_worker", "deploy"])
+def test_jobs_of_one_call_use_each_window(start, deploys):
+    compare(start, [[step("crm", 5, 5)]] * 40, slots=6, deploys=deploys)
 
 
 @long

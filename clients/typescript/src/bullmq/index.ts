@@ -13,7 +13,7 @@ import { clock } from "../base/clock.js";
 import type { AnyConnection, JobScoping } from "../connection.js";
 import { Door, type NoWay, type Way } from "../jobs/door.js";
 import { Job } from "../jobs/job.js";
-import { checkFunction, namedConnection } from "../jobs/options.js";
+import { checkFunction, namedConnection, type StatedConnection } from "../jobs/options.js";
 import { JobData, type QueueJob } from "./job_data.js";
 import bullmq from "./version.cjs";
 
@@ -39,7 +39,7 @@ export interface ProcessorOptions<J = BullJob> {
    * Returns the connection of a job, which lets the job make way before its code begins. Default:
    * the job's data, or a field of it, if that is a connection.
    */
-  connectionOf?: ((job: J) => AnyConnection | null | undefined) | undefined;
+  connectionOf?: ((job: J) => StatedConnection) | undefined;
   /**
    * A job whose turn is further away makes way, in seconds, 0 to 2,592,000 (30 days). Default: 2,
    * but no bound if the worker or the limit has a concurrency of 1, so that jobs keep their order.
@@ -75,7 +75,7 @@ export function withTurnstile<J extends QueueJob = BullJob, R = unknown>(
   return async function (this: unknown, queued, token, signal) {
     // Remove the handover from the job's data before the callbacks in the options see the job.
     const data = new JobData(queued);
-    const connection = namedConnection(connectionOf?.bind(undefined, queued), queued.data);
+    const connection = await namedConnection(connectionOf?.bind(undefined, queued), queued.data);
     const stated = optional(niceness?.(queued), (it) => integer("niceness", it, 0));
     const job = new Job({
       niceness: stated ?? priorityOf(queued) ?? connection?.niceness,

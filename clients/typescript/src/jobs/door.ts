@@ -94,7 +94,7 @@ export class Door {
     const seconds = await this.#enter(job, way, request, lane, member);
     if (seconds !== undefined) return { absence: { seconds, handover: job.handover } };
     const key = keyOf(request);
-    job.waitListeners.push((call) => (keyOf(call) === key ? lane.beginWait() : undefined));
+    job.waitListeners.push((call) => (keyOf(call) === key ? lane.beginWait(call) : undefined));
     try {
       return await this.#runCode(job, undefined, code);
     } finally {
@@ -140,7 +140,7 @@ export class Door {
         endStay ??= way.onStay?.();
         await sleep(member);
       }
-      if (turn !== undefined && turn.seconds > 0) leaveLine(this.#look, request, turn);
+      if (turn?.hasLeftLine === false) this.#leaveLine(job, request, turn);
       job.turnTicket = undefined;
       lane.begun.add(member);
       this.#begun += 1;
@@ -150,6 +150,20 @@ export class Door {
       lane.line.delete(member);
       lane.wakeFirst();
     }
+  }
+
+  /** Without a client, the owner learns that the job has begun at the job's first call. */
+  #leaveLine(job: Job, request: ParsedRequest, { ticket }: Turn): void {
+    if (this.#look !== undefined) {
+      leaveLine(this.#look, request, ticket);
+      return;
+    }
+    let hasLeft = false;
+    job.waitListeners.push((_call, look) => {
+      if (!hasLeft) leaveLine(look, request, ticket);
+      hasLeft = true;
+      return undefined;
+    });
   }
 
   /** Less urgent jobs of the lane count as others, so they never keep an urgent job out. */

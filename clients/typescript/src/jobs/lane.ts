@@ -1,6 +1,7 @@
 /** The jobs of one worker that name the same connection, scopes and tenant. */
-import type { ParsedRequest } from "../arguments/request.js";
+import { allLimits, type ParsedRequest } from "../arguments/request.js";
 import { clock } from "../base/clock.js";
+import { secondsOf } from "../base/duration.js";
 
 /** How long a lane counts as held up after it was created, or after its limit had no room. */
 const HELD_UP_MS = 1000;
@@ -61,15 +62,15 @@ export class Lane {
   }
 
   /** Returns a function to call when the wait ends. */
-  beginWait(): () => void {
+  beginWait(call: ParsedRequest): () => void {
     const wait = { since: clock.now() };
     this.#waits.add(wait);
     return () => {
       this.#waits.delete(wait);
       // A window that has opened has room for a while. Jobs that began then without bound would all
-      // be between two calls when it is full again.
+      // be between two calls when it is full again. That happens within one window, if at all.
       const waitedMs = clock.now() - wait.since;
-      if (waitedMs >= HELD_UP_MS) this.holdUp(2 * waitedMs);
+      if (waitedMs >= HELD_UP_MS) this.holdUp(Math.min(2 * waitedMs, longestWindowMs(call)));
     };
   }
 
@@ -91,6 +92,11 @@ export class Lane {
     const [first] = this.line;
     first?.wake?.();
   }
+}
+
+function longestWindowMs(request: ParsedRequest): number {
+  const windows = allLimits(request).filter(({ concurrency }) => concurrency === undefined);
+  return Math.max(0, ...windows.map(({ windowNanos }) => secondsOf(windowNanos) * 1000));
 }
 
 export function laneIdOf({ platform, connection, scoping }: ParsedRequest): string {

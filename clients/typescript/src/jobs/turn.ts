@@ -16,6 +16,8 @@ export interface Turn {
   readonly seconds: number;
   /** Keeps the job's position for its next look. */
   readonly ticket: string | undefined;
+  /** Whether the owner already counts the job as begun. */
+  readonly hasLeftLine: boolean;
 }
 
 /** Never rejects: what is wrong with a connection or a cluster shows in the job's own calls. */
@@ -25,18 +27,23 @@ export async function askTurn(
   ticket: string | undefined,
 ): Promise<Turn> {
   try {
-    await look?.(lookOf(request, ticket, 0));
+    await look?.({ ...lookOf(request, ticket, 0), timeoutNanos: nanosOf(TIMEOUT_SECONDS) });
   } catch (error) {
-    if (error instanceof DeferredError)
-      return { seconds: error.retryAfterSeconds, ticket: error.ticket };
+    if (error instanceof DeferredError) {
+      const seconds = error.retryAfterSeconds;
+      return { seconds, ticket: error.ticket, hasLeftLine: seconds === 0 };
+    }
     if (ticket !== undefined && isBadTicket(error)) return await askTurn(look, request, undefined);
   }
-  return { seconds: 0, ticket };
+  return { seconds: 0, ticket, hasLeftLine: false };
 }
 
-/** Tells the owner that a job has begun before its turn, so that no estimate counts it twice. */
-export function leaveLine(look: Look | undefined, request: ParsedRequest, { ticket }: Turn): void {
-  look?.(lookOf(request, ticket, MAX_WAIT_SECONDS)).catch(() => undefined);
+/**
+ * Tells the owner that a job has begun. The owner would otherwise count the job twice, and take its
+ * calls for those of other jobs. The look has no timeout, which would shorten its patience.
+ */
+export function leaveLine(look: Look, request: ParsedRequest, ticket: string | undefined): void {
+  look(lookOf(request, ticket, MAX_WAIT_SECONDS)).catch(() => undefined);
 }
 
 /** Whether a node has refused a ticket as damaged or overdue. */
@@ -56,7 +63,6 @@ function lookOf(
     requestId: randomUUID(),
     ticket,
     deferAfterNanos: nanosOf(seconds),
-    timeoutNanos: nanosOf(TIMEOUT_SECONDS),
     causeWatcher: undefined,
   };
 }

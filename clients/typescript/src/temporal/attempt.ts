@@ -14,7 +14,7 @@ import { clock } from "../base/clock.js";
 import type { AnyConnection } from "../connection.js";
 import type { Door, NoWay, Way } from "../jobs/door.js";
 import { Job } from "../jobs/job.js";
-import { namedConnection } from "../jobs/options.js";
+import { namedConnection, type StatedConnection } from "../jobs/options.js";
 import type { ReserveWatcher } from "./advice.js";
 import { nicenessOf, scopingOf, type Codecs } from "./headers.js";
 import { Heartbeats, type ActivityContext } from "./heartbeats.js";
@@ -30,7 +30,7 @@ const MIN_SECONDS_FOR_RETRY = 10;
 type Info = ActivityContext["info"];
 
 /** Returns the connection of an activity, or nothing if the activity should never make way. */
-export type ConnectionOf = (args: unknown[], info: Info) => AnyConnection | null | undefined;
+export type ConnectionOf = (args: unknown[], info: Info) => StatedConnection;
 
 /** The state that the attempts of one worker share. */
 export interface WorkerState {
@@ -62,7 +62,7 @@ export class Attempt {
     const context = this.#context;
     const { info } = context;
     const { codecs, connectionOf, defaultNiceness, doors, reserves } = this.#worker;
-    const connection = namedConnection(connectionOf?.bind(undefined, args, info), args[0]);
+    const connection = await namedConnection(connectionOf?.bind(undefined, args, info), args[0]);
     const stated =
       (await nicenessOf(headers, context, codecs)) ??
       connection?.niceness ??

@@ -23,8 +23,9 @@ from kombu.exceptions import OperationalError
 from .._base import time
 from .._jobs.door import Door, NoWay, Way
 from .._jobs.job import Absence, Job, current_job
+from .._jobs.naming import stated_connection
 from .._jobs.scoping import JobScoping
-from ..connection import Connection, all_limits
+from ..connection import all_limits
 from .delay import send_later
 from .inheritance import SCOPING_HEADER, headers_of, inherited_scoping, niceness_of
 from .message import Message
@@ -89,8 +90,7 @@ class TaskRun(Job):
         if task.inherits and request.is_eager and self.caller is not None:
             self.niceness = self.caller.niceness if niceness is None else niceness
             self.scoping = self.scoping or self.caller.scoping
-        named = task.connection_of(*args, **kwargs)
-        self._connection = None if named is None else Connection.of(named)
+        self._connection = stated_connection(task.connection_of(*args, **kwargs))
         if self.niceness is None and self._connection and self._connection.has_niceness:
             self.niceness = self._connection.niceness
         self.can_return = not request.is_eager

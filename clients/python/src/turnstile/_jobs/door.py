@@ -32,7 +32,8 @@ from typing import TypeVar
 from .._base import time
 from .._base.answer import Answer
 from .._base.threads import start_detached
-from ..connection import Connection
+from .._process import SessionHandle
+from ..connection import Connection, all_limits
 from .handover import key_of
 from .job import Absence, Call, Job
 from .room import HELD_UP_SECONDS, Member, MemberId, Room, Roster, lane_of
@@ -175,6 +176,8 @@ class _Visit:
         self._arrived_at = time.monotonic()
         self._has_returned = job.handover.turn_ticket is not None
         self._member = Member(None, 0, has_begun=True)
+        self._position: tuple[Connection, str | None] | None = None
+        """The connection and the ticket of a job that has begun without the owner's knowledge."""
         self.absence: Absence | None = None
         """Is set by :attr:`pauses` if the job makes way."""
         self.pauses = self._enter()
@@ -206,11 +209,18 @@ class _Visit:
                 return
         turn = yield from self._wait_at_door(way, connection, lane)
         if self._member.has_begun:
-            if turn.seconds > 0:
-                leave_line(room.client(), connection, turn.ticket)
+            if not turn.has_left_line:
+                self._position = connection, turn.ticket
+                self._leave_line(room.client())
         else:
             job.handover.turn_ticket = turn.ticket
             self.absence = Absence(_absence_seconds(turn.seconds, _patience_of(way)))
+
+    def _leave_line(self, client: SessionHandle | None) -> None:
+        """Without a client, the owner learns that the job has begun at the job's first call."""
+        if client is not None and (position := self._position) is not None:
+            self._position = None
+            leave_line(client, *position)
 
     def _wait_at_door(self, way: Way, connection: Connection, lane: str) -> Steps[Turn]:
         """Returns the last turn, when the job has begun or makes way."""
@@ -291,6 +301,7 @@ class _Visit:
     def _waiting(self, call: Call) -> Iterator[None]:
         way, room, lane = self._way, self._door.room, self._member.lane
         room.note_client(call.client)
+        self._leave_line(call.client)
         if isinstance(way, Way):
             counts = key_of(call.pending.connection) == key_of(way.connection)
         else:
@@ -312,9 +323,16 @@ class _Visit:
                 if (member := roster.members.get(self._key)) and since in member.waits:
                     member.waits.remove(since)
                 # A window that has opened has room for a while. Jobs that began then without bound
-                # would all be between two calls when it is full again.
+                # would all be between two calls when it is full again. That happens within one
+                # window, if at all.
                 if lane is not None and now - since >= HELD_UP_SECONDS:
-                    roster.lane(lane).hold_up(now + 2 * (now - since))
+                    window = _longest_window(call.pending.connection)
+                    roster.lane(lane).hold_up(now + min(2 * (now - since), window))
+
+
+def _longest_window(connection: Connection) -> float:
+    windows = (math.inf if it.per else it.window_seconds for it in all_limits(connection))
+    return max(windows, default=0)
 
 
 def _patience_of(way: Way) -> float:

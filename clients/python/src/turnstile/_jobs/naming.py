@@ -6,8 +6,8 @@ import dataclasses
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 
-from ..connection import Connection
-from ..errors import InvalidInput
+from ..connection import Connection, ConnectionLike
+from ..errors import InvalidInput, WrongType
 
 
 def named_connection(
@@ -25,6 +25,15 @@ def named_connection(
             with suppress(InvalidInput):
                 return Connection.of(value)
     return None
+
+
+def stated_connection(result: ConnectionLike | None) -> Connection | None:
+    """Checks the result of the option ``connection_of``."""
+    if result is not None and not isinstance(result, Connection | Mapping):
+        # The value is left out, because it may be the job's arguments.
+        rule = f"has returned a {type(result).__name__}: must return a Connection or None"
+        raise WrongType("connection_of", rule)
+    return None if result is None else Connection.of(result)
 
 
 def _fields_of(value: object) -> Iterable[object]:

@@ -50,27 +50,31 @@ class Turn(NamedTuple):
     """The estimated wait behind all calls and jobs ahead. It is 0 if the limits have room now."""
     ticket: str | None
     """Keeps the job's position for its next look."""
+    has_left_line: bool = False
+    """Whether the owner already counts the job as begun."""
 
 
 def ask_turn(
     client: SessionHandle | None, connection: Connection, ticket: str | None
 ) -> Steps[Turn]:
     """Never raises: what is wrong with a connection or a cluster shows in the job's own calls."""
-    answer = _send_look(client, connection, ticket, 0)
+    answer = _send_look(client, connection, ticket, 0, _TIMEOUT_SECONDS)
     if answer is None:
         return Turn(0, ticket)
     yield Pause(answer, _TIMEOUT_SECONDS)
     error = answer.error()
     if isinstance(error, Deferred):
-        return Turn(error.retry_after, error.ticket)
+        return Turn(error.retry_after, error.ticket, has_left_line=error.retry_after == 0)
     if ticket is not None and is_bad_ticket(error):
         return (yield from ask_turn(client, connection, None))
     return Turn(0, ticket)
 
 
 def leave_line(client: SessionHandle | None, connection: Connection, ticket: str | None) -> None:
-    """Reports that a job has begun before its turn, so that no estimate counts the job twice."""
-    _send_look(client, connection, ticket, MAX_WAIT_SECONDS)
+    """Tells the owner that a job has begun. The owner would otherwise count the job twice, and take
+    its calls for those of other jobs. The look has no timeout, which would shorten its patience.
+    """
+    _send_look(client, connection, ticket, MAX_WAIT_SECONDS, None)
 
 
 def is_bad_ticket(error: BaseException | None) -> bool:
@@ -79,14 +83,16 @@ def is_bad_ticket(error: BaseException | None) -> bool:
 
 
 def _send_look(
-    client: SessionHandle | None, connection: Connection, ticket: str | None, seconds: float
+    client: SessionHandle | None,
+    connection: Connection,
+    ticket: str | None,
+    seconds: float,
+    timeout: float | None,
 ) -> Answer[Any] | None:
     """The owner takes the job out of the line if its turn is at most ``seconds`` away."""
     if client is None:
         return None
-    look = PendingAcquire.of(
-        connection, ticket=ticket, defer_after=seconds, timeout=_TIMEOUT_SECONDS
-    )
+    look = PendingAcquire.of(connection, ticket=ticket, defer_after=seconds, timeout=timeout)
     look.message.job_call = v1.JOB_CALL_LOOK
     with suppress(TurnstileError):
         client.sessions.session_for(look).acquire(look)

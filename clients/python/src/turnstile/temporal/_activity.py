@@ -6,7 +6,7 @@ An activity makes way by failing its attempt with the delay of the next one.
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from datetime import timedelta
@@ -19,7 +19,7 @@ from temporalio.exceptions import ApplicationError, ApplicationErrorCategory, Ca
 from .._base import time
 from .._jobs.door import Door, NoWay, Way
 from .._jobs.job import Absence, Job
-from .._jobs.naming import named_connection
+from .._jobs.naming import named_connection, stated_connection
 from ..connection import Connection, ConnectionLike
 from ._codec import HeaderCodec
 from ._heartbeats import Heartbeats
@@ -40,7 +40,9 @@ _MIN_SECONDS_FOR_RETRY = 10.0
 _MIN_DELAY = timedelta(milliseconds=1)
 """A delay of 0 would select the delay of the retry policy."""
 
-ConnectionOf: TypeAlias = Callable[[Sequence[Any], activity.Info], "ConnectionLike | None"]
+ConnectionOf: TypeAlias = Callable[
+    [Sequence[Any], activity.Info], "ConnectionLike | Awaitable[ConnectionLike | None] | None"
+]
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,7 +79,7 @@ class ActivityInterceptor(worker.ActivityInboundInterceptor):
 
     async def execute_activity(self, input: worker.ExecuteActivityInput) -> Any:
         """Runs the activity, unless it makes way."""
-        connection = self._connection_of(input.args)
+        connection = await self._connection_of(input.args)
         job, reserves = await self._job_of(input, connection)
         door = self._door_of(input)
         with Watch(job, self._heartbeats, reserves, raises=_raises_in_thread(input)) as watch:
@@ -106,11 +108,11 @@ class ActivityInterceptor(worker.ActivityInboundInterceptor):
             raise CancelledError
         return await self.next.execute_activity(input)
 
-    def _connection_of(self, args: Sequence[Any]) -> Connection | None:
+    async def _connection_of(self, args: Sequence[Any]) -> Connection | None:
         if self._settings.connection_of is None:
             return named_connection(args)
         stated = self._settings.connection_of(args, self._info)
-        return None if stated is None else Connection.of(stated)
+        return stated_connection(await stated if isinstance(stated, Awaitable) else stated)
 
     async def _job_of(
         self, input: worker.ExecuteActivityInput, connection: Connection | None
