@@ -63,7 +63,7 @@ def test_calls_keep_their_order_with_several_backlogs(start, is_named):
 @long
 @pytest.mark.parametrize("deploys", [False, True], ids=["one_worker", "deploy"])
 def test_jobs_of_one_call_use_each_window(start, deploys):
-    compare(start, [[step("crm", 5, 5)]] * 40, slots=6, deploys=deploys)
+    compare(start, [[step("crm", 5, 5)]] * 40, slots=6, timeout=15, deploys=deploys)
 
 
 @long
