@@ -121,7 +121,9 @@ export class Door {
     try {
       // A deferred call has a ticket of its own, and that has set the time of this run.
       while (!job.resumesCall && job.cancellation?.aborted !== true) {
-        if (turn === undefined || turn.seconds > 0 || lane.hasWaitingCall) {
+        // Only the first job at the door looks again. It wakes the next one when it leaves.
+        const mayChange = turn === undefined || turn.seconds > 0 || lane.hasWaitingCall;
+        if (turn === undefined || (mayChange && !lane.hasJobBefore(member))) {
           turn = await askTurn(this.#look, request, job.turnTicket);
           job.turnTicket = turn.ticket;
         }

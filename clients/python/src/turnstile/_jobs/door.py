@@ -233,14 +233,27 @@ class _Visit:
                 with room.roster() as roster:
                     if self._take_step(roster, way, lane, turn.seconds) is not _Step.STAY:
                         return turn
-                    may_change = turn.seconds > 0 or roster.has_waiting_call(lane, time.monotonic())
                 if not is_staying:
                     is_staying = True
                     stay.enter_context(way.staying())
                 yield Pause(sleep, room.check_seconds)
-                if may_change and (sleep.done() or time.monotonic() - looked_at >= _LOOK_SECONDS):
+                is_due = sleep.done() or time.monotonic() - looked_at >= _LOOK_SECONDS
+                if is_due and self._should_look_again(lane, turn):
                     turn = yield from ask_turn(room.client(), connection, turn.ticket)
                     looked_at = time.monotonic()
+
+    def _should_look_again(self, lane: str, turn: Turn) -> bool:
+        """Only the first job at the door does. It wakes the next one when it leaves."""
+        with self._door.room.roster() as roster:
+            if self._has_job_before(roster, lane):
+                return False
+            return turn.seconds > 0 or roster.has_waiting_call(lane, time.monotonic())
+
+    def _has_job_before(self, roster: Roster, lane: str) -> bool:
+        """Whether a job that is at least as urgent has been at the door for longer."""
+        line = roster.line_of(lane).items()
+        ahead = (key for key, member in line if member.niceness <= self._member.niceness)
+        return next(ahead, self._key) != self._key
 
     def _take_step(self, roster: Roster, way: Way, lane: str, seconds: float) -> _Step:
         """Decides for a job whose turn is ``seconds`` away, and records the decision."""
@@ -261,9 +274,7 @@ class _Visit:
         may_be_first = way.patience is None and not self._has_returned
         may_wait = not is_early or (may_be_first and self._is_first(roster, lane, now))
         if may_wait and self._is_below_share(roster, lane, now):
-            line = roster.line_of(lane).items()
-            ahead = (key for key, member in line if member.niceness <= self._member.niceness)
-            return _Step.BEGIN if next(ahead, self._key) == self._key else _Step.STAY
+            return _Step.STAY if self._has_job_before(roster, lane) else _Step.BEGIN
         # A job that has come back for its turn would be passed if it left again.
         is_due = not is_early and seconds <= (
             _SHORTEST_ABSENCE_SECONDS if self._has_returned else 0
