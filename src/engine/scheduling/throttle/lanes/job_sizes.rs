@@ -8,6 +8,8 @@
 //! Promises: a job counts as at least one call. The average prefers to underestimate, because an
 //! early job only looks again, while a late job leaves capacity unused.
 
+use std::time::Duration;
+
 use super::super::UNUSED_FOR;
 use super::super::load::Load;
 use crate::base::time::LedgerTime;
@@ -16,7 +18,11 @@ use crate::model::rate::Niceness;
 use crate::model::terms::Terms;
 
 /// The sums are halved when this many jobs are counted, so that old jobs decay exponentially.
-const MAX_JOBS: u64 = 32;
+const JOBS_TO_HALVE: u64 = 32;
+
+/// The least time between two halvings. When a window opens, the calls of many unfinished jobs come
+/// before any start, and would dominate an average of few jobs.
+const HALVING_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Caps the average, because one endless job, or a caller that is no job, predicts little about the
 /// following jobs.
@@ -29,6 +35,7 @@ pub(in crate::scheduling::throttle) struct JobSizes {
     used: Load,
     calls_since_start: u64,
     looked_at: LedgerTime,
+    halved_at: LedgerTime,
     least_urgent_job: Option<Niceness>,
 }
 
@@ -49,9 +56,10 @@ impl JobSizes {
 
     pub(super) fn begun(&mut self) {
         self.used = self.used.part(self.jobs * MAX_CALLS_PER_JOB, self.used.count as u64);
-        if self.jobs == MAX_JOBS {
+        if self.jobs >= JOBS_TO_HALVE && self.halved_at + HALVING_INTERVAL <= self.looked_at {
+            self.used = self.used.part(self.jobs / 2, self.jobs);
             self.jobs /= 2;
-            self.used = self.used.part(1, 2);
+            self.halved_at = self.looked_at;
         }
         self.jobs += 1;
         self.calls_since_start = 0;

@@ -211,6 +211,19 @@ fn the_size_of_jobs_follows_a_change() {
 }
 
 #[test]
+fn the_calls_of_unfinished_jobs_do_not_make_the_next_jobs_seem_larger() {
+    let limit = bare(1_000, 10);
+    let mut owner = Owner::new();
+    for _ in 0..125 {
+        owner.ask(0, under(limit, look()));
+    }
+    for request in 1..=1_000 {
+        owner.grants(0, under(limit, wait(request + 1_000)));
+    }
+    assert_eq!(owner.turn_behind_a_hundred(0, limit) / 10_000, 1 + 667 / 1_000);
+}
+
+#[test]
 fn jobs_count_with_the_tokens_that_recent_jobs_have_used() {
     let limit = bare(4_000, 10).counting(Dimension::Tokens);
     for (refunded, tokens_per_call) in [(0, 100), (2_000, 50)] {
