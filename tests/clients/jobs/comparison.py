@@ -63,4 +63,7 @@ def _ratio_of_one_run(start, jobs, deploys, options):
         assert len(own.failed) <= slots, own
         return 1
     assert (plain.failed, own.failed) == (set(), set()), (plain, own)
+    if deploys and services[1].system in TEMPORAL:
+        # Temporal can lose a task on its way to a stopping worker, and retries it after a timeout.
+        return 1
     return own.seconds / plain.seconds
