@@ -31,7 +31,7 @@ const DEFAULT_PATIENCE_SECONDS = 2;
 /** A shorter absence is not worth another delivery. */
 const SHORTEST_ABSENCE_SECONDS = 0.25;
 /** A job whose turn is further away returns halfway, because a limit may rise or a pause may end. */
-const TRUSTED_ESTIMATE_SECONDS = 30;
+const TRUSTED_ESTIMATE_SECONDS = 35;
 const LONGEST_ABSENCE_SECONDS = 900;
 /** How often a job at the door checks what no other job wakes it for. */
 const CHECK_MS = 100;
@@ -247,8 +247,12 @@ export class Door {
 function absenceSeconds(turnSeconds: number, patienceSeconds: number): number {
   if (turnSeconds <= patienceSeconds) return Math.max(turnSeconds, SHORTEST_ABSENCE_SECONDS);
   // Jobs that have left together would otherwise return together, and hold up other jobs.
-  const halfway = Math.min(turnSeconds / 2, LONGEST_ABSENCE_SECONDS) * (1 - Math.random() / 4);
-  return Math.min(turnSeconds - patienceSeconds / 2, Math.max(halfway, TRUSTED_ESTIMATE_SECONDS));
+  const jitter = 1 - Math.random() / 4;
+  const halfway = Math.min(
+    Math.max(turnSeconds / 2, TRUSTED_ESTIMATE_SECONDS),
+    LONGEST_ABSENCE_SECONDS,
+  );
+  return Math.min(turnSeconds - patienceSeconds / 2, halfway * jitter);
 }
 
 async function sleep(member: Member): Promise<void> {

@@ -45,7 +45,7 @@ DEFAULT_PATIENCE_SECONDS = 2.0
 _SHORTEST_ABSENCE_SECONDS = 0.25
 """A shorter absence is not worth another delivery."""
 
-_TRUSTED_ESTIMATE_SECONDS = 30.0
+_TRUSTED_ESTIMATE_SECONDS = 35.0
 """A job whose turn is further away returns halfway, because a limit may rise or a pause may end."""
 
 _LONGEST_ABSENCE_SECONDS = 900.0
@@ -354,5 +354,6 @@ def _absence_seconds(turn_seconds: float, patience: float) -> float:
     if turn_seconds <= patience:
         return max(turn_seconds, _SHORTEST_ABSENCE_SECONDS)
     # Jobs that have left together would otherwise return together, and hold up other jobs.
-    halfway = min(turn_seconds / 2, _LONGEST_ABSENCE_SECONDS) * (1 - random.random() / 4)
-    return min(turn_seconds - patience / 2, max(halfway, _TRUSTED_ESTIMATE_SECONDS))
+    jitter = 1 - random.random() / 4
+    halfway = min(max(turn_seconds / 2, _TRUSTED_ESTIMATE_SECONDS), _LONGEST_ABSENCE_SECONDS)
+    return min(turn_seconds - patience / 2, halfway * jitter)
