@@ -220,7 +220,7 @@ fn the_calls_of_unfinished_jobs_do_not_make_the_next_jobs_seem_larger() {
     for request in 1..=1_000 {
         owner.grants(0, under(limit, wait(request + 1_000)));
     }
-    assert_eq!(owner.turn_behind_a_hundred(0, limit) / 10_000, 1 + 667 / 1_000);
+    assert_eq!(owner.turn_behind_a_hundred(0, limit) / 10_000, 1);
 }
 
 #[test]
