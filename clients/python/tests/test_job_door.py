@@ -134,7 +134,8 @@ def test_only_the_first_jobs_and_more_urgent_ones_wait_for_a_late_turn(run, full
 
 
 def test_a_job_keeps_its_position_while_it_is_away(run, full, monkeypatch):
-    monkeypatch.setattr("turnstile._jobs.door._TRUSTED_ESTIMATE_SECONDS", float("inf"))
+    for bound in ("_TRUSTED_ESTIMATE_SECONDS", "_LONGEST_ABSENCE_SECONDS"):
+        monkeypatch.setattr(f"turnstile._jobs.door.{bound}", float("inf"))
 
     async def scenario(worker):
         async def make_way(job):
