@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import gc
 import inspect
+from functools import partial
 
 import pytest
 from harness import labels, wait_until
@@ -130,9 +131,8 @@ async def transcript(generator, script):
 def test_a_throttled_generator_answers_like_the_plain_one(name, kind, function, is_blocking):
     async def compare(script):
         fake, ends = FakeTurnstile(), []
-        client = fake if is_blocking else fake.aio
-        throttled = client.throttle(places(name), lambda: function(kind, ends))
-        throttled = throttled if is_blocking else await throttled
+        throttle = partial(asyncio.to_thread, fake.throttle) if is_blocking else fake.aio.throttle
+        throttled = await throttle(places(name), lambda: function(kind, ends))
         assert await transcript(throttled, script) == await transcript(function(kind, []), script)
         has_started = function is echo or not is_blocking or script[0] == NEXT
         assert (ends, fake.in_flight) == ([kind] * has_started, 0)

@@ -7,23 +7,25 @@ blocking client can't run is wrapped, and gets a slot when it starts.
 
 from __future__ import annotations
 
+import asyncio
 import dis
 import inspect
 import sys
 from collections.abc import AsyncGenerator, Awaitable, Callable, Coroutine, Generator
 from functools import partial
 from types import AsyncGeneratorType, CoroutineType, GeneratorType
-from typing import Any, NamedTuple, TypeAlias, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
-from .permit import BasePermit
+from ._awaitables import Throttle, ThrottledAwaitable
+from .errors import WrongType
+from .permit import BasePermit, resuming
 
 T = TypeVar("T")
 
 LAZY_TYPES: frozenset[type] = frozenset({GeneratorType, AsyncGeneratorType, CoroutineType})
 
-
-Throttle: TypeAlias = Callable[[Callable[[], Awaitable[Any]]], Awaitable[Any]]
-"""Waits for another slot like the first one, and awaits a function in it."""
+_KEPT_HOLD_SECONDS = 0.1
+"""How long a hold waits in an event loop for its call, which may never start."""
 
 
 class _Step(NamedTuple):
@@ -39,6 +41,29 @@ class _Step(NamedTuple):
         return self.item
 
 
+def is_lazy(result: object) -> bool:
+    """Whether a function may have returned before its call was over."""
+    return type(result) in LAZY_TYPES or hasattr(type(result), "__await__")
+
+
+def refuse_in_loop(function: object, result: Any) -> None:
+    """Raises :class:`~turnstile.WrongType` for a result that needs the event loop of this thread.
+    A blocking wait would stop that loop, and with it the calls that have the slots.
+    """
+    needs_loop = inspect.isawaitable(result) or _is_new_async_generator(result)
+    if not needs_loop or asyncio._get_running_loop() is None:
+        return
+    if asyncio.isfuture(result):
+        result.cancel()
+    elif isinstance(result, Coroutine):
+        result.close()
+    raise WrongType(
+        "fn",
+        f"is {function!r}, whose result is asynchronous ({type(result).__name__}): the blocking "
+        "client would stop the event loop, so write await client.aio.throttle(…)",
+    )
+
+
 def start(result: Any, permit: BasePermit, throttle: Throttle) -> Any:
     """What a blocking client returns for the result of a function. Call it inside the slot."""
     if _is_new_generator(result):
@@ -46,8 +71,21 @@ def start(result: Any, permit: BasePermit, throttle: Throttle) -> Any:
     if _is_new_async_generator(result):
         first = partial(_in_a_slot(permit, throttle), partial(first_item, result))
         return _named(_forwarded(result, first, has_started=False), result)
-    if inspect.iscoroutine(result) and inspect.getcoroutinestate(result) == inspect.CORO_CREATED:
+    if inspect.iscoroutine(result):
+        if inspect.getcoroutinestate(result) != inspect.CORO_CREATED:
+            return result
         return _named(_postponed(_Unstarted(result), _in_a_slot(permit, throttle)), result)
+    is_in_loop = asyncio._get_running_loop() is not None
+    if asyncio.isfuture(result):
+        if is_in_loop:
+            permit._prolong()
+            # The call counts as failed, because `exception()` would silence the loop's report of
+            # an error that no task has seen.
+            result.add_done_callback(lambda _: permit._end_early())
+        return result
+    # Outside an event loop, programs use other awaitables without `await`, such as Dask's futures.
+    if isinstance(result, Coroutine) or (is_in_loop and isinstance(result, Awaitable)):
+        return ThrottledAwaitable(lambda: result, _in_a_slot(permit, throttle))
     return result
 
 
@@ -170,9 +208,32 @@ def first_item(generator: AsyncGenerator[T, Any]) -> Awaitable[T]:
 
 
 def _in_a_slot(permit: BasePermit, throttle: Throttle) -> Throttle:
-    """Ends a permit. Returns a function that uses its slot while a call may still start in it."""
+    """Returns a function that uses the slot of a permit while a call may still start in it."""
+    loop = asyncio._get_running_loop()
+    if loop is not None and permit.hold is not None:
+        return _in_kept_hold(permit, throttle, loop)
     is_fresh = permit._postpone()
     return lambda fn: fn() if is_fresh() else throttle(fn)
+
+
+def _in_kept_hold(
+    permit: BasePermit, throttle: Throttle, loop: asyncio.AbstractEventLoop
+) -> Throttle:
+    """Keeps a hold for a moment, so that a call that is awaited immediately needs only one slot."""
+    left = permit.start_within
+    seconds = _KEPT_HOLD_SECONDS if left is None else min(left, _KEPT_HOLD_SECONDS)
+    permit._prolong()
+    expiry = loop.call_later(seconds, permit._end_prolonged)
+
+    async def in_hold(fn: Callable[[], Awaitable[Any]]) -> Any:
+        expiry.cancel()
+        if permit._has_ended or loop.time() >= expiry.when():
+            permit._end_prolonged()
+            return await throttle(fn)
+        with resuming(permit):
+            return await fn()
+
+    return in_hold
 
 
 class _Unstarted:

@@ -2,17 +2,25 @@
 
 from __future__ import annotations
 
+import asyncio
 import functools
 import inspect
-from collections.abc import Callable, Coroutine, Sequence
-from contextlib import AbstractAsyncContextManager, AbstractContextManager, nullcontext
+from collections.abc import Callable, Coroutine, Iterator, Sequence
+from contextlib import (
+    AbstractAsyncContextManager,
+    AbstractContextManager,
+    contextmanager,
+    nullcontext,
+)
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import Any, ParamSpec, Protocol, TypeAlias, TypeVar, overload
 
 from . import _check
+from ._awaitables import ResultKinds, call_later, wraps_async
 from ._default_handle import DefaultHandle
 from ._jobs.job import scoped
+from ._lazy import is_lazy
 from ._schedule import once_every
 from .client import Turnstile
 from .connection import (
@@ -162,8 +170,8 @@ def throttle(
     To make every call, use :func:`~turnstile.wrap` instead.
 
     A call never waits: without a free slot it returns ``on_throttled`` at once. A slot counts from
-    the start of the function, however long it runs. The function may be ``async``. Put
-    ``@classmethod`` and ``@staticmethod`` above this decorator.
+    the start of the function, however long it runs. The function may be ``async``, or return an
+    awaitable. Put ``@classmethod`` and ``@staticmethod`` above this decorator.
 
     With ``max_concurrent``, the function has a hold while it runs. If that is lost, an ``async``
     function is cancelled, and raises :class:`~turnstile.HoldLost`.
@@ -250,50 +258,68 @@ class _ThrottleDecorator:
                 f"is {self.client!r}: must be a Turnstile, because {function!r} is not async",
             )
         connection = self._with_scoping(self._connection_for(function))
-        # Replaces the permit if no node answers.
-        unthrottled = nullcontext() if self.fails_open else None
+        kinds, seems_async = ResultKinds(), wraps_async(function)
 
         @functools.wraps(function)
         def call(*args: Any, **kwargs: Any) -> Any:
+            fn = functools.partial(function, *args, **kwargs)
+            is_in_loop = asyncio._get_running_loop() is not None
+            kind = kinds.expected(args) if is_in_loop else "plain"
+            if kind in ("awaitable", "future"):
+                try_async = functools.partial(self._try_async, connection, args, kwargs)
+                return call_later(kind, fn, try_async)
             client = (
                 self.client if isinstance(self.client, BlockingThrottling) else default_client()
             )
+            chosen = connection(args, kwargs)
             permit: AbstractContextManager[object] | None
             try:
-                permit = client.try_acquire(connection(args, kwargs))
+                permit = client.try_acquire(chosen)
             except Unavailable:
-                permit = unthrottled
+                permit = self._unthrottled()
+            if permit is None and kind is None and seems_async:
+                return self._awaited_throttled_result(args, kwargs)
             if permit is None:
                 return self._throttled_result(args, kwargs)
-            with permit:
-                try:
-                    with calling(permit, function):
-                        return function(*args, **kwargs)
-                except Exception:
-                    self._give_back_after_error(permit)
-                    raise
+            with permit, self._giving_back_on_error(permit), calling(permit, function):
+                result = fn()
+                if is_in_loop:
+                    kinds.note(args, result)
+                if not is_lazy(result) or not isinstance(permit, BasePermit):
+                    return result
+                return client._start(result, permit, chosen)
 
         @functools.wraps(function)
         async def call_async(*args: Any, **kwargs: Any) -> Any:
-            any_client = self.client or default_client()
-            client = any_client.aio if isinstance(any_client, BlockingThrottling) else any_client
-            permit: AbstractAsyncContextManager[object] | None
-            try:
-                permit = await client.try_acquire(connection(args, kwargs))
-            except Unavailable:
-                permit = unthrottled
-            if permit is None:
-                result = self._throttled_result(args, kwargs)
-                return await result if inspect.isawaitable(result) else result
-            async with permit:
-                try:
-                    with calling_async(permit, function):
-                        return await function(*args, **kwargs)
-                except Exception:
-                    self._give_back_after_error(permit)
-                    raise
+            fn = functools.partial(function, *args, **kwargs)
+            return await self._try_async(connection, args, kwargs, fn)
 
         return call_async if is_async else call
+
+    async def _try_async(
+        self,
+        connection: _ConnectionOf,
+        args: tuple[Any, ...],
+        kwargs: dict[str, Any],
+        fn: Callable[[], Any],
+    ) -> Any:
+        any_client = self.client or default_client()
+        client = any_client.aio if isinstance(any_client, BlockingThrottling) else any_client
+        permit: AbstractAsyncContextManager[object] | None
+        try:
+            permit = await client.try_acquire(connection(args, kwargs))
+        except Unavailable:
+            permit = self._unthrottled()
+        if permit is None:
+            return await self._awaited_throttled_result(args, kwargs)
+        async with permit:
+            with self._giving_back_on_error(permit), calling_async(permit, fn):
+                result = fn()
+                return await result if inspect.isawaitable(result) else result
+
+    def _unthrottled(self) -> nullcontext[None] | None:
+        """What replaces the permit if no node answers."""
+        return nullcontext() if self.fails_open else None
 
     def _with_scoping(self, connection: _ConnectionOf) -> _ConnectionOf:
         if all(each is None for each in self.scoping):
@@ -320,12 +346,21 @@ class _ThrottleDecorator:
             self.on_throttled(*args, **kwargs) if callable(self.on_throttled) else self.on_throttled
         )
 
-    def _give_back_after_error(self, permit: object) -> None:
-        if self.give_back_on_error and isinstance(permit, BasePermit):
-            hold = permit.hold
-            # A call that was stopped for the loss of its hold may have sent something.
-            if hold is None or not hold.is_lost:
-                permit.give_back()
+    async def _awaited_throttled_result(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> Any:
+        result = self._throttled_result(args, kwargs)
+        return await result if inspect.isawaitable(result) else result
+
+    @contextmanager
+    def _giving_back_on_error(self, permit: object) -> Iterator[None]:
+        try:
+            yield
+        except Exception:
+            if self.give_back_on_error and isinstance(permit, BasePermit):
+                hold = permit.hold
+                # A call that was stopped for the loss of its hold may have sent something.
+                if hold is None or not hold.is_lost:
+                    permit.give_back()
+            raise
 
 
 def _is_async(function: object) -> bool:

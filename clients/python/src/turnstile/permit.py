@@ -123,6 +123,8 @@ class BasePermit:
     _has_no_call = False
     """Whether the slot was given back, or its call was handed on."""
     _is_reconciled = False
+    _is_prolonged = False
+    """Whether the call outlasts the ``with`` block."""
 
     def __init__(self, slot: Slot, connection: Connection | None = None) -> None:
         self._slot = slot
@@ -280,11 +282,23 @@ class BasePermit:
         """See :meth:`Slot.postpone`. A hold can't wait for a call that may never start."""
         return self._slot.postpone() if self._lease is None and self._end() else lambda: False
 
+    def _prolong(self) -> None:
+        """Lets the call go on in the event loop of this thread, after the ``with`` block."""
+        self._is_prolonged = True
+        if self._outer is not None:
+            self._outer.leave()
+
+    def _end_prolonged(self, error: BaseException | None = None) -> None:
+        self._is_prolonged = False
+        self._leave_block(error)
+
     def _enter_block(self) -> None:
         if self._outer is not None:
             self._outer.enter()
 
     def _leave_block(self, error: BaseException | None) -> None:
+        if self._is_prolonged:
+            return
         if not self._is_whole_call:
             self.done()
         elif self._end():
@@ -367,6 +381,22 @@ def calling_async(permit: object, function: object) -> AbstractContextManager[ob
 
 
 @contextmanager
+def resuming(permit: BasePermit) -> Iterator[None]:
+    """Surrounds the rest of a prolonged call, which a task awaits. Ends the permit."""
+    hold, lease = permit.hold, permit._lease
+    assert hold is not None
+    assert lease is not None
+    permit._enter_block()
+    try:
+        with _cancelled_on_loss(CurrentHold(hold), lease):
+            yield
+    except BaseException as error:
+        permit._end_prolonged(error)
+        raise
+    permit._end_prolonged()
+
+
+@contextmanager
 def _cancelled_on_loss(current: AbstractContextManager[object], lease: Lease) -> Iterator[None]:
     with current, CancelOnLoss(lease):
         yield
@@ -417,7 +447,7 @@ class Permit(BasePermit):
         trace: TracebackType | None,
     ) -> None:
         self._leave_block(error)
-        if self._lease is not None:
+        if self._lease is not None and not self._is_prolonged:
             wait_written(self._lease)
 
 

@@ -219,33 +219,29 @@ class BlockingThrottling(ABC):
 
         If ``fn`` returns a generator, that runs to its first item in the slot. A coroutine or an
         asynchronous generator uses the slot if it starts in time, and otherwise waits for another.
+        In the thread of a running event loop, such a result raises :class:`~turnstile.WrongType`,
+        as does any awaitable: use :attr:`aio` there.
 
         A hold ends when ``fn`` does. A thread can't be cancelled, so a long ``fn`` should check
         :func:`~turnstile.current_hold` for its loss.
         """
         _check.blocking_function("fn", fn)
         connection = scoped(connection, scopes, fairness_key, fairness_weight, label)
-        with (
-            self.acquire(
-                connection,
-                timeout=timeout,
-                max_wait=max_wait,
-                niceness=niceness,
-                cost=cost,
-                tokens=tokens,
-                request_id=request_id,
-                defer_after=defer_after,
-                ticket=ticket,
-            ) as permit,
-            calling(permit, fn),
-        ):
+        options: dict[str, Any] = {
+            "timeout": timeout,
+            "max_wait": max_wait,
+            "niceness": niceness,
+            "cost": cost,
+            "tokens": tokens,
+            "defer_after": defer_after,
+        }
+        permit = self.acquire(connection, request_id=request_id, ticket=ticket, **options)
+        with permit, calling(permit, fn):
             result = fn()
-            if type(result) not in _lazy.LAZY_TYPES:
+            if not _lazy.is_lazy(result):
                 return result
-            waits = {"timeout": timeout, "max_wait": max_wait, "defer_after": defer_after}
-            return self._start(
-                result, permit, connection, niceness=niceness, cost=cost, tokens=tokens, **waits
-            )
+            _lazy.refuse_in_loop(fn, result)
+            return self._start(result, permit, connection, **options)
 
     def throttle_with(
         self,
@@ -286,8 +282,9 @@ class BlockingThrottling(ABC):
         permit = self.acquire(connection, request_id=request_id, ticket=ticket, **options)
         with permit, calling(permit, fn):
             result = fn(permit)
-            if type(result) not in _lazy.LAZY_TYPES:
+            if not _lazy.is_lazy(result):
                 return result
+            _lazy.refuse_in_loop(fn, result)
             return self._start(result, permit, connection, **options)
 
     def try_throttle(
@@ -320,7 +317,7 @@ class BlockingThrottling(ABC):
             return None
         with permit, calling(permit, fn):
             result = fn()
-            if type(result) not in _lazy.LAZY_TYPES or not isinstance(permit, BasePermit):
+            if not _lazy.is_lazy(result) or not isinstance(permit, BasePermit):
                 return result
             return self._start(
                 result, permit, connection, niceness=niceness, cost=cost, tokens=tokens

@@ -122,7 +122,7 @@ class Deadlocks:
                 continue
             if not _collect_garbage(stuck):
                 outer = max(stuck, key=lambda it: (stuck[it].began_at, it.began_at))
-                message = _describe(outer, blocker)
+                message = _describe(outer, stuck[outer], blocker)
                 for inner in _stuck(outer, of_account[outer], least_niceness, waits):
                     inner.pending.fail(NestedCall(message))
             return True
@@ -166,8 +166,14 @@ def _stuck(
             yield inner
 
 
-def _describe(outer: OuterCall, blocker: v1.Blocker) -> str:
+def _describe(outer: OuterCall, inner: InnerCall, blocker: v1.Blocker) -> str:
     connection = outer.connection
+    if inner.stops_other_tasks:
+        return (
+            f"this call can never get a place, because it blocks the event loop whose tasks have "
+            f"the places of {connection.platform}/{connection.connection}: "
+            f"{describe_blocker(blocker)}. Make the function async, or call it in another thread"
+        )
     details = [f"request id {outer.request_id!r}"]
     if connection.label:
         details.insert(0, f"label {connection.label!r}")

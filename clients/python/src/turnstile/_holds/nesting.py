@@ -37,7 +37,11 @@ class _OuterCalls(set["OuterCall"]):
 _of_threads: WeakValueDictionary[Key, _OuterCalls] = WeakValueDictionary()
 """The open outer calls that run in no task. A thread that they start does not get their context."""
 
+_of_loops: WeakValueDictionary[Key, _OuterCalls] = WeakValueDictionary()
+"""The open outer calls that run in tasks. A blocking wait in the thread of a loop stops them."""
+
 after_fork(_of_threads.clear)
+after_fork(_of_loops.clear)
 
 
 class OuterCall:
@@ -56,7 +60,6 @@ class OuterCall:
         """Whether it may belong to a dropped generator or response, which a collection ends."""
         self.began_at = self.active_at = time.monotonic()
         self._process = os.getpid()
-        self._siblings: _OuterCalls | None = None
 
     @property
     def is_open(self) -> bool:
@@ -70,10 +73,16 @@ class OuterCall:
         chain = _chain.get()
         if self not in chain:
             _chain.set((*(outer for outer in chain if outer.is_open), self))
-        if self.runner.task is None and self._siblings is None:
-            self._siblings = _of_threads.setdefault(self.key, _OuterCalls())
-            self._siblings.add(self)
-            self.lease.watch(partial(self._siblings.discard, self))
+        registry = _of_threads if self.runner.task is None else _of_loops
+        siblings = registry.setdefault(self.key, _OuterCalls())
+        if self not in siblings and self.is_open:
+            siblings.add(self)
+            self.lease.watch(partial(siblings.discard, self))
+
+    def leave(self) -> None:
+        """Notes that the call goes on in the caller's event loop, but not around the caller."""
+        self.runner = Runner(threading.get_ident(), None)
+        _chain.set(tuple(outer for outer in _chain.get() if outer is not self))
 
     def has_place_in(self, scope: str | None) -> bool:
         """Whether it counts against a scope. All calls count against the connection, ``None``."""
@@ -85,10 +94,21 @@ def outer_calls_of_threads(key: Key) -> list[OuterCall]:
     return list(_of_threads.get(key, ()))
 
 
+def _outer_calls_of_this_loop(key: Key) -> list[OuterCall]:
+    if asyncio._get_running_loop() is None:
+        return []
+    thread = threading.get_ident()
+    return [
+        outer
+        for outer in list(_of_loops.get(key, ()))
+        if outer.is_open and (runner := outer.runner) is not None and runner.thread == thread
+    ]
+
+
 class InnerCall:
     """A waiting request that an outer call may be waiting for."""
 
-    __slots__ = ("began_at", "key", "outers", "pending", "work")
+    __slots__ = ("began_at", "key", "outers", "pending", "stops_other_tasks", "work")
 
     def __init__(
         self, pending: PendingAcquire, key: Key, outers: list[OuterCall], work: Work
@@ -100,18 +120,25 @@ class InnerCall:
         self.work = work
         """The task that waits, or the thread if the wait blocks it."""
         self.began_at = time.monotonic()
+        self.stops_other_tasks = False
+        """Whether it blocks an event loop in which other tasks have holds of its connection."""
 
     @classmethod
     def of(cls, pending: PendingAcquire, cluster: Hashable, *, blocks: bool) -> InnerCall | None:
         """The inner call for a request of the caller, or ``None`` if it can't be one."""
         chain = _chain.get()
-        if not (chain or (blocks and _of_threads)) or pending.is_try or pending.is_bounded:
+        may_be_inner = chain or (blocks and (_of_threads or _of_loops))
+        if not may_be_inner or pending.is_try or pending.is_bounded:
             return None
         key = (cluster, pending.connection.platform, pending.connection.connection)
         outers = [outer for outer in chain if outer.key == key and outer.is_open]
         if not blocks:
             task = asyncio.current_task()
             return cls(pending, key, outers, task) if outers and task is not None else None
+        if stopped := [outer for outer in _outer_calls_of_this_loop(key) if outer not in outers]:
+            inner = cls(pending, key, outers + stopped, threading.get_ident())
+            inner.stops_other_tasks = True
+            return inner
         is_worker = threading.current_thread() is not threading.main_thread()
         if outers or (is_worker and _of_threads.get(key)):
             return cls(pending, key, outers, threading.get_ident())
