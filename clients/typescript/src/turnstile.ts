@@ -117,8 +117,8 @@ export class Turnstile extends Throttler {
   /**
    * Creates a client of the node that all programs of this user share on this machine. The first
    * program starts it. It ends when no program has used it for 10 minutes, and no call counts
-   * against a limit any more. Its log is in memory, or in the directory `data`: then daily limits
-   * survive a restart.
+   * against a limit any more. Its log is in the home directory. `data` is another directory, which
+   * has a node of its own.
    *
    * @throws Error if the `turnstile` program is missing.
    */

@@ -26,7 +26,7 @@ const OTHERS_WRITE: u32 = 0o002;
 /// The directories of this user. At least one of `home` and `runtime` is set.
 #[derive(Debug)]
 pub(super) struct Directories {
-    /// Has the records of the nodes. `None` without a home directory that the user can write to.
+    /// Has the records and the data of the nodes. `None` without a home directory that the user can write to.
     pub(super) home: Option<PathBuf>,
     /// Has the sockets and logs of the nodes.
     pub(super) runtime: Option<PathBuf>,

@@ -7,9 +7,9 @@
 //! ```
 //!
 //! Promises: programs with the same home directory get the same node, also if they ask at the same
-//! time. If a node in memory replaces one that was killed while it was used, each connection is
-//! first held back for one window.
+//! time. A node grants nothing that its predecessor may have granted.
 
+mod default_log;
 mod directories;
 mod embedded;
 mod record;
@@ -36,8 +36,7 @@ use crate::clock::{self, Clock};
 use crate::settings::PREFIX;
 use crate::spelling::duration as span;
 
-/// How long a node runs without being used. It is longer than the hold after a start, so that a node
-/// that ends has left nothing to hold back for.
+/// How long a node runs without being used.
 const DEFAULT_IDLE_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// How long a node may take to answer. It only writes a line.
@@ -48,8 +47,8 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 #[command(after_long_help = "Examples:\n  turnstile local\n  turnstile top --node local\n  \
                              turnstile local --data ~/.local/state/turnstile")]
 pub(crate) struct LocalArgs {
-    /// Directory of the log, so that daily limits survive a restart; each directory has its own node
-    /// [default: none, the log is in memory]
+    /// Directory of the log; each directory has its own node [default: one in
+    /// ~/.local/state/turnstile-local]
     #[arg(long, value_name = "DIRECTORY", value_parser = crate::spelling::path)]
     data: Option<PathBuf>,
     /// How long a new node runs without being used; it also stays while a charge counts
@@ -138,15 +137,7 @@ pub(crate) fn find_or_start(args: &LocalArgs) -> Result<Ready, LocalError> {
     if let Some(path) = data {
         flags.extend(["--data".into(), path.into()]);
     } else {
-        flags.push("--memory".into());
-        // The value of a setting must be UTF-8.
-        if let Some(record) = record.as_ref().filter(|path| path.to_str().is_some()) {
-            flags.extend(["--checkpoint".into(), record::checkpoint(record, args.reset)?.into()]);
-        }
-        // A final checkpoint spares the node this wait.
-        let was_used =
-            sockets.is_abandoned() || record.as_deref().is_some_and(record::is_abandoned);
-        flags.extend((was_used && !args.reset).then(|| "--cold-start-hold=60s".into()));
+        flags.extend(default_log::prepare(record.as_deref(), &sockets, args.reset)?);
     }
     // The runtime directory if there is one.
     let log = locked().next_back().map(|directory| directory.join(format!("{name}.log")));

@@ -14,7 +14,7 @@ use std::fs::{self, File, TryLockError};
 use std::io::{self, Read as _, Write as _};
 use std::mem::ManuallyDrop;
 use std::net::{SocketAddr, TcpStream};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 use super::{ANSWER_TIMEOUT, LocalError};
@@ -27,7 +27,10 @@ pub(super) const END_TIMEOUT: Duration = Duration::from_secs(15);
 /// The pause between two checks whether a node has ended.
 pub(super) const END_PAUSE: Duration = Duration::from_millis(10);
 
-/// The field that a record has beside those of the ready line. Records stored before 0.4.0 lack it.
+/// The field that a record has beside those of the ready line.
+const HAS_DIRECTORY: &str = "has_directory";
+
+/// The field in its place in the records of 0.4.0 and 0.5.0.
 const SAVES_CHECKPOINTS: &str = "saves_checkpoints";
 
 type Fields = serde_json::Map<String, serde_json::Value>;
@@ -47,7 +50,7 @@ impl HeldRecord {
     /// If the file cannot be written or locked.
     pub(crate) fn create(path: &Path, ready_line: &str) -> io::Result<Self> {
         let mut fields: Fields = serde_json::from_str(ready_line)?;
-        fields.insert(SAVES_CHECKPOINTS.to_owned(), true.into());
+        fields.insert(HAS_DIRECTORY.to_owned(), true.into());
         let temporary = path.with_extension("tmp");
         let mut file = File::create(&temporary)?;
         file.lock()?;
@@ -90,27 +93,30 @@ pub(super) fn find(path: &Path) -> Result<Option<Ready>, LocalError> {
     }
 }
 
-/// Whether the last node of this record has ended while it was used. Only valid if none runs.
-pub(super) fn is_abandoned(path: &Path) -> bool {
-    fs::metadata(path).is_ok_and(|record| record.len() > 0)
+/// Where the last node of a record has left its charges.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Predecessor {
+    /// There was no node, or no charge counted at its end.
+    None,
+    WithDirectory,
+    WithCheckpoint,
+    /// Its charges are lost.
+    InMemory,
 }
 
-/// The path of the next node's checkpoint. Only valid if no node runs.
-///
-/// The file stays only if the last node has saved it, and has ended while it was used. If the
-/// record lacks [`SAVES_CHECKPOINTS`], the checkpoint is from an earlier node and lacks charges.
-///
-/// # Errors
-/// If an outdated checkpoint cannot be removed.
-pub(super) fn checkpoint(record: &Path, starts_empty: bool) -> Result<PathBuf, LocalError> {
-    let path = record.with_extension("checkpoint");
-    let fields =
-        fs::read(record).ok().and_then(|bytes| serde_json::from_slice::<Fields>(&bytes).ok());
-    let is_current = fields.is_some_and(|fields| fields.contains_key(SAVES_CHECKPOINTS));
-    if path.exists() && (starts_empty || !is_current) {
-        fs::remove_file(&path).map_err(|source| LocalError::File { path: path.clone(), source })?;
+/// Only valid if no node runs.
+pub(super) fn predecessor(record: &Path) -> Predecessor {
+    let bytes = fs::read(record).unwrap_or_default();
+    let fields: Fields = serde_json::from_slice(&bytes).unwrap_or_default();
+    if bytes.is_empty() {
+        Predecessor::None
+    } else if fields.contains_key(HAS_DIRECTORY) {
+        Predecessor::WithDirectory
+    } else if fields.contains_key(SAVES_CHECKPOINTS) {
+        Predecessor::WithCheckpoint
+    } else {
+        Predecessor::InMemory
     }
-    Ok(path)
 }
 
 pub(super) fn read_if_held(path: &Path) -> io::Result<Option<String>> {

@@ -43,9 +43,18 @@ impl Sockets {
         }
     }
 
-    /// Whether a node has ended while it was used. Only valid if none runs.
-    pub(super) fn is_abandoned(&self) -> bool {
-        self.remembered().iter().chain(&self.runtime).any(|path| is_socket(path))
+    pub(super) fn in_runtime(&self) -> Option<&Path> {
+        self.runtime.as_deref()
+    }
+
+    /// The paths at which a node may have bound its socket.
+    pub(super) fn all(&self) -> impl Iterator<Item = PathBuf> {
+        self.remembered().into_iter().chain(self.runtime.clone())
+    }
+
+    /// The sockets of nodes that have ended while they were used. Only valid if none runs.
+    pub(super) fn abandoned(&self) -> impl Iterator<Item = PathBuf> {
+        self.all().filter(|path| is_socket(path))
     }
 
     /// Asks the sockets for the address of a node. `None` if there is no node.
@@ -53,10 +62,9 @@ impl Sockets {
     /// # Errors
     /// [`LocalError::Silent`] if it does not answer.
     pub(super) fn find(&self) -> Result<Option<Ready>, LocalError> {
-        let remembered = self.remembered();
-        for socket in remembered.iter().chain(&self.runtime) {
-            if let Some(ready) = ask(socket)? {
-                self.remember(Some(socket));
+        for socket in self.all() {
+            if let Some(ready) = ask(&socket)? {
+                self.remember(Some(&socket));
                 return Ok(Some(ready));
             }
         }

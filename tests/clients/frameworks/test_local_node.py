@@ -49,43 +49,35 @@ def test_the_node_does_not_keep_the_lock_of_a_cron_job(project):
     assert runs[0] == runs[1]
 
 
-def test_an_orderly_restart_needs_no_wait_and_forgets_no_charge(project):
-    for name in "abc":
-        acquire(project, name)
-        stop(project, signal.SIGTERM)
-        assert must_wait(project, name)
+def kill_and_lose_the_log(project, home):
+    """Leaves what a node in memory left, as those of earlier releases were."""
     stop(project, signal.SIGKILL)
-    assert must_wait(project, "d")
-
-
-def test_a_final_checkpoint_does_not_count_after_a_node_that_saves_none(project, home):
-    stop(project, signal.SIGTERM)
     (record,) = home.rglob("node.json")
     fields = json.loads(record.read_text())
     record.write_text(json.dumps({name: fields[name] for name in ("node", "listening", "pid")}))
+
+
+def test_a_restart_needs_no_wait_and_forgets_no_charge(project):
+    for name, how in zip("abc", (signal.SIGTERM, signal.SIGKILL, signal.SIGTERM), strict=True):
+        acquire(project, name)
+        stop(project, how)
+    assert [must_wait(project, name) for name in "abcd"] == [True, True, True, False]
+
+
+def test_a_log_does_not_count_after_a_node_that_kept_none(project, home):
+    kill_and_lose_the_log(project, home)
     assert must_wait(project, "a")
-
-
-def test_a_node_that_is_killed_after_a_restart_keeps_the_earlier_charges(project, home):
-    acquire(project, "a")
     stop(project, signal.SIGTERM)
-    stop(project, signal.SIGKILL)
-    # A node saves its first checkpoint and its record in either order.
-    (checkpoint,) = home.rglob("node.checkpoint")
-    os.utime(checkpoint, (0, 0))
-    shown = json.loads(
-        project.run(BINARY, "connections", "show", "--node=local", "crm/a", "--json")
-    )
-    assert [limit["used"] for limit in shown["limits"]] == [1]
+    assert must_wait(project, "b")
 
 
 @pytest.mark.parametrize("cause", ["an earlier run", "local node was killed"])
-def test_the_command_in_a_warning_ends_the_wait(project, cause):
+def test_the_command_in_a_warning_ends_the_wait(project, home, cause):
     project.install()
     if cause == "an earlier run":
         project.run(*SCRIPTS[0], "1")
     else:
-        stop(project, signal.SIGKILL)
+        kill_and_lose_the_log(project, home)
     with ExitStack() as stack:
         scripts = [stack.enter_context(project.start(*it, "5000")) for it in SCRIPTS]
         warnings = [line_with(script, "a call has waited") for script in scripts]

@@ -12,7 +12,7 @@ use rustix::process::{Pid, geteuid, test_kill_process};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::support::{CommandOutput, run, run_patiently};
+use super::support::{run, run_patiently};
 use crate::support::{ServerProcess, skip, temporary_directory, turnstile, wait_until};
 
 /// A user with directories of its own. The node ends with it.
@@ -184,16 +184,28 @@ fn a_runtime_directory_may_be_too_deep_for_a_socket_if_there_is_a_home_directory
 }
 
 #[test]
-fn a_node_that_replaces_a_killed_one_first_holds_back_one_window() {
+fn a_node_that_replaces_a_killed_one_has_its_charges_and_does_not_wait() {
     let user = User::new();
-    let first = run_patiently(&mut user.request("acquire", "1/1s"));
-    assert_eq!(first.code, Some(0), "{}", first.stderr);
-    user.kill_node();
-    let began = Instant::now();
-    let CommandOutput { stdout, stderr, code } =
-        run_patiently(&mut user.request("acquire", "1/1s"));
-    assert_eq!(code, Some(0), "{stdout}{stderr}");
-    assert!(began.elapsed() >= Duration::from_secs(1), "{:?}", began.elapsed());
+    for home in [user.home.path().to_owned(), user.home.path().join("missing")] {
+        let start = |args: &[&str]| FoundNode::by(user.command(args).env("HOME", &home));
+        assert!(start(&["local", "--reset"]).grants("1/24h"));
+        let next = start(&["local"]);
+        assert_eq!([next.grants("1/24h"), next.grants("2/24h")], [false, true]);
+    }
+}
+
+#[test]
+fn a_node_that_lacks_the_log_of_a_killed_one_holds_back_a_whole_window() {
+    let user = User::new();
+    let missing = user.home.path().join("missing");
+    drop(FoundNode(user.node()));
+    for home in [&missing, user.home.path(), &missing] {
+        let node = FoundNode::by(user.command(&["local"]).env("HOME", home));
+        let address = node.0["listening"].as_str().unwrap();
+        let mut command = turnstile(&["try", "test/a", "--limit=1/24h", "--json", "--node"]);
+        let refusal = ready_line(command.arg(address));
+        assert!(refusal["retryAfterSeconds"].as_f64() > Some(80_000.0), "{refusal}");
+    }
 }
 
 #[test]
@@ -310,9 +322,10 @@ fn all_logins_of_a_user_get_the_same_node() {
     if let Some(mut cron) = user.without_session() {
         assert_eq!(ready_line(&mut cron), node.0);
     }
+    assert!(node.grants("1/1h"));
     drop(node);
     let next = FoundNode::by(&mut user.in_login(second.path()));
-    assert!(!next.grants("1/1h"), "the killed node of another login may have granted this slot");
+    assert!(!next.grants("1/1h"), "the killed node of another login has granted this slot");
 }
 
 #[test]

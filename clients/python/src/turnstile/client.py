@@ -85,8 +85,7 @@ class Turnstile(BlockingThrottling):
         first program starts it. It ends when no program has used it for 10 minutes, and no call
         counts against a limit any more.
 
-        ``data`` is a directory for its log, so that daily limits survive a restart. By default, the
-        log is in memory.
+        Its log is in the home directory. ``data`` is another directory, which has a node of its own.
 
         Raises ``FileNotFoundError`` if the ``turnstile`` program is missing.
         """
