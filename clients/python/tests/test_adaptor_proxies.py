@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import subprocess
+import sys
+
 import pytest
+from harness import PATIENCE
 
 from .http_platform import HTTPX, Requests, check_used, hourly, running_platform
 
@@ -96,3 +100,20 @@ def test_the_proxies_of_requests(client, platform, proxy, name, monkeypatch):
     Requests().call(client, hourly(name), platform.url)
     assert (len(platform.seen), len(proxy.seen)) == (0, 2)
     check_used(client, hourly(name), 2)
+
+
+@pytest.mark.parametrize("library", ["httpx", "httpx2"])
+@pytest.mark.parametrize(
+    "change",
+    [
+        "del library.Client._transport_for_url",
+        "del library.AsyncClient._transport_for_url",
+        "library.HTTPTransport._pool = property(lambda _: None, lambda *_: None)",
+    ],
+)
+def test_a_version_whose_proxies_would_bypass_the_limit_is_refused(library, change):
+    program = f"import {library} as library\n{change}\nimport turnstile.adaptors.{library}"
+    ended = subprocess.run(
+        [sys.executable, "-c", program], capture_output=True, text=True, timeout=PATIENCE
+    )
+    assert f"ImportError: {library} has version" in ended.stderr

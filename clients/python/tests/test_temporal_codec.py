@@ -5,11 +5,11 @@ from __future__ import annotations
 import asyncio
 import base64
 import dataclasses
-import logging
 import math
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
-from unittest.mock import patch
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 from harness import PATIENCE
@@ -23,7 +23,6 @@ from turnstile import Turnstile
 from turnstile._jobs.job import scoped
 from turnstile.temporal import TurnstilePlugin
 from turnstile.temporal._activity import _raises_in_thread
-from turnstile.temporal._codec import HeaderCodec
 from turnstile.temporal._plugin import _slots_of
 
 from .temporal_rig import Rig, is_deferred, until_pending, with_rig
@@ -123,18 +122,15 @@ async def test_a_failure_of_the_codec_repeats_the_task_of_the_workflow(rig: Rig)
 
 
 @with_rig
-async def test_without_the_private_hook_the_plugin_warns_and_tenants_still_arrive(rig: Rig) -> None:
+async def test_without_the_private_hook_a_worker_with_a_codec_does_not_start(rig: Rig) -> None:
     use_codec(rig)
-    seen, install = [], HeaderCodec.install
-    rig.on_start = lambda *_: seen.append(scoped(rig.connection()).fairness_key)
-    with (
-        patch.object(HeaderCodec, "install", lambda codec, _: install(codec, object())),
-        patch.object(logging.getLogger("turnstile"), "warning") as warning,
-    ):
-        async with rig.worker():
-            await (await rig.start(Work("a", []), memo=memo_of(rig))).result()
-    assert seen == [TENANT]
-    assert "header_codec_behavior" in str(warning.call_args_list)
+    worker, run = SimpleNamespace(client=rig.temporal), AsyncMock()
+    with pytest.raises(RuntimeError, match="set the client's header_codec_behavior"):
+        await TurnstilePlugin().run_worker(worker, run)
+    run.assert_not_called()
+    use_codec(rig, HeaderCodecBehavior.CODEC)
+    await TurnstilePlugin().run_worker(SimpleNamespace(client=rig.temporal), run)
+    run.assert_awaited_once()
 
 
 @with_rig

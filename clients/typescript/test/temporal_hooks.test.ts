@@ -17,16 +17,13 @@ test("a worker that has the SDK's public options needs no private hook", (t) => 
   assert.equal(mock.callCount(), 0);
 });
 
-test("if the hook is gone, a warning names the remedy", (t) => {
+test("if the hook is gone, a worker with a codec is refused with the remedy", (t) => {
   t.mock.method(sdk, "codecRunnerPrototype", () => undefined);
-  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
-  withTurnstile(withCodec);
-  assert.match(String(mock.calls[0]?.arguments[0]), /set the worker's option codecHeaders/);
+  assert.throws(() => withTurnstile(withCodec), /set the worker's option codecHeaders/);
 });
 
-test("an activity whose context cannot be changed runs without the integration", (t) => {
-  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
+test("an activity whose context cannot be changed does not run", () => {
   const [intercept] = withTurnstile(plain).interceptors?.activity ?? [];
-  assert.deepEqual(intercept?.(Object.freeze({ info: {} }) as never), {});
-  assert.match(String(mock.calls[0]?.arguments[0]), /upgrade @turnstile\/client/);
+  const context = Object.freeze({ info: {} }) as never;
+  assert.throws(() => intercept?.(context), /upgrade @turnstile\/client/);
 });

@@ -9,7 +9,6 @@
 import type { Payload, PayloadCodec, SerializationContext } from "@temporalio/common";
 
 import { requireOfBundle } from "../base/bundled.js";
-import { warnOnce } from "../base/process_warning.js";
 import type { Codecs } from "./headers.js";
 import { ENCODED_SCOPING_HEADER, SCOPING_HEADER } from "./scoping.js";
 import sdk from "./sdk.cjs";
@@ -48,14 +47,17 @@ function amendCommands(): boolean {
   return true;
 }
 
-/** Passes the scoping through the codecs. `codecHeaders` would also change all other headers. */
+/**
+ * Passes the scoping through the codecs. `codecHeaders` would also change all other headers.
+ *
+ * @throws Error if the version of the SDK does not allow that.
+ */
 export function protectHeaders({ list, coverHeaders }: Codecs): void {
   if (list.length === 0 || coverHeaders || amendCommands()) return;
-  warnOnce(
-    "TURNSTILE_NO_CODEC",
-    "with this version of @temporalio/worker, the names of tenants and scopes do not pass the " +
-      "payload codec: set the worker's option codecHeaders, or upgrade @turnstile/client " +
-      "from Turnstile's repository",
+  throw new Error(
+    `@temporalio/worker has version ${sdk.sdkVersion(requireOfBundle())}, with which the names of ` +
+      "tenants and scopes would not pass the payload codec: set the worker's option " +
+      "codecHeaders, or upgrade @turnstile/client from Turnstile's repository",
   );
 }
 

@@ -6,7 +6,6 @@ import type { WorkerOptions, WorkerPlugin } from "@temporalio/worker";
 import { requireOfBundle } from "../base/bundled.js";
 import { Door } from "../jobs/door.js";
 import { checkFunction } from "../jobs/options.js";
-import { warnOnce } from "../base/process_warning.js";
 import { parseOptions } from "../arguments/request.js";
 import { boolean, optional } from "../arguments/values.js";
 import { ReserveWatcher } from "./advice.js";
@@ -113,14 +112,12 @@ export function withTurnstile(worker: WorkerOptions, options: TemporalOptions = 
       ...worker.interceptors,
       activity: [
         (context) => {
+          // The SDK shows a context only now. Without its job, an activity would have no scopes.
           if (!canIntercept(context)) {
-            warnOnce(
-              "TURNSTILE_NO_HEARTBEATS",
-              `with @temporalio/worker ${version}, activities wait as without withTurnstile, and ` +
-                "send no heartbeats meanwhile: upgrade @turnstile/client from Turnstile's " +
-                "repository",
+            throw new Error(
+              `@temporalio/worker has version ${version}, whose activities withTurnstile cannot ` +
+                "throttle: upgrade @turnstile/client from Turnstile's repository",
             );
-            return {};
           }
           const attempt = new Attempt(context, state);
           return {

@@ -11,7 +11,6 @@ Must not: change the choice for a request to which no throttling transport appli
 from __future__ import annotations
 
 import functools
-import logging
 import threading
 from dataclasses import dataclass
 from typing import Any
@@ -20,8 +19,6 @@ from urllib.request import getproxies
 from ._request_copy import detached
 
 _ROUTE = "turnstile.route"
-
-_log = logging.getLogger("turnstile")
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,10 +79,18 @@ class _Routed:
 
 
 def install(library: Any) -> None:
-    """Makes the clients of a library pass their proxy settings to their throttling transports."""
-    if not hasattr(library.Client, "_transport_for_url"):
-        _log.warning("with this version of httpx, the proxies of a client bypass its limit")
-        return
+    """Makes the clients of a library pass their proxy settings to their throttling transports.
+
+    Raises ``ImportError`` for a version of the library whose proxies would bypass the limit.
+    """
+    if not _is_known(library):
+        name = library.__name__
+        raise ImportError(
+            f"{name} has version {library.__version__}, whose proxies would bypass the limit, "
+            f"because the adaptor does not know its private parts: install an earlier {name}, or "
+            "upgrade turnstile-client from Turnstile's repository",
+            name=name,
+        )
 
     def with_limit(choose: Any) -> Any:
         @functools.wraps(choose)
@@ -96,6 +101,26 @@ def install(library: Any) -> None:
 
     for client_class in (library.Client, library.AsyncClient):
         client_class._transport_for_url = with_limit(client_class._transport_for_url)
+
+
+def _is_known(library: Any) -> bool:
+    """Whether clients choose and mark their proxies as :func:`_routed` expects. Sends nothing."""
+    url = library.URL("http://platform.invalid/")
+    kinds = {library.Client: library.HTTPTransport, library.AsyncClient: library.AsyncHTTPTransport}
+    try:
+        for client_class, transport_class in kinds.items():
+            # Loading the certificates would slow the import down.
+            proxy = transport_class(proxy="http://proxy.invalid", verify=False)
+            http = client_class(mounts={"all://": proxy}, transport=proxy, trust_env=False)
+            mounts = [mount for key, mount in http._mounts.items() if key.matches(url)]
+            found = [*mounts, http._transport, http._transport_for_url(url)]
+            if found != [proxy] * 3 or not _is_proxy(proxy):
+                return False
+        return callable(library._utils.get_environment_proxies) and hasattr(
+            library._config.DEFAULT_TIMEOUT_CONFIG, "pool"
+        )
+    except (AttributeError, TypeError):
+        return False
 
 
 def _routed(library: Any, http: Any, url: Any) -> _Routed | None:

@@ -9,9 +9,9 @@ Promises: workers with a codec put no name into a history. Must not: add a comma
 
 from __future__ import annotations
 
-import logging
 from collections.abc import Mapping
 
+import temporalio
 from temporalio import activity
 from temporalio.api.common.v1 import Payload
 from temporalio.bridge.proto.workflow_completion import WorkflowActivationCompletion
@@ -41,18 +41,20 @@ class HeaderCodec:
         self._is_decoded_by_sdk = self.is_set and behavior == HeaderCodecBehavior.CODEC
 
     def install(self, worker: Worker) -> None:
-        """Encodes the scoping header of each activity that the worker's workflows schedule."""
+        """Encodes the scoping header of each activity that the worker's workflows schedule.
+
+        Raises ``RuntimeError`` if the version of the SDK does not allow that.
+        """
         # The SDK has no public async hook between a workflow's task and the server.
         try:
             bridge = worker._bridge_worker
             complete = bridge.complete_workflow_activation
-        except AttributeError:
-            logging.getLogger("turnstile").warning(
-                "with this version of temporalio, the names of tenants and scopes do not pass the "
-                "payload codec: set the client's header_codec_behavior, or upgrade "
-                "turnstile-client from Turnstile's repository"
-            )
-            return
+        except AttributeError as error:
+            raise RuntimeError(
+                f"temporalio has version {temporalio.__version__}, with which the names of tenants "
+                "and scopes would not pass the payload codec: set the client's "
+                "header_codec_behavior, or upgrade turnstile-client from Turnstile's repository"
+            ) from error
 
         async def encode_and_complete(comp: WorkflowActivationCompletion) -> None:
             try:
