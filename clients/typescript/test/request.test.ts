@@ -27,6 +27,49 @@ test("a connection and its options are parsed", () => {
   }
 });
 
+test("an option in the wrong place, or a misspelt field, is refused with its remedy", () => {
+  const plain = { platform: "slack", connection: "acme", rateLimit };
+  const daily = { requestCount: 3, per: "day" };
+  const cases: [fields: object, message: RegExp][] = [
+    [{ timeoutSeconds: 5 }, /connection.timeoutSeconds is 5, .* options of the call/],
+    [{ cost: 2 }, /connection.cost is 2, .* options of the call/],
+    [{ tokens: 500 }, /connection.tokens is 500, .* options of the call/],
+    [{ signal: AbortSignal.abort() }, /connection.signal .* options of the call/],
+    [{ headroom: true }, /connection.headroom is true, .* into a limit/],
+    [{ maxConcurrent: 2 }, /connection.maxConcurrent is 2, .* into a limit/],
+    [{ dimension: "tokens" }, /connection.dimension is "tokens", .* into a limit/],
+    [{ rateLimit: daily, timeZone: "Asia/Tokyo" }, /connection.timeZone .* into a limit/],
+    [{ nicenes: 5 }, /connection.nicenes is 5, .* rename it to niceness/],
+    [{ priority: 5 }, /connection.priority is 5, .* rename it to niceness/],
+    [{ fairness_key: "acme" }, /rename it to fairnessKey/],
+    [{ scope: [{ name: "a" }] }, /rename it to scopes/],
+  ];
+  for (const [fields, message] of cases) {
+    // The second call is refused too.
+    assert.throws(() => parseRequest({ ...plain, ...fields }), { name: "TypeError", message });
+    assert.throws(() => parseRequest({ ...plain, ...fields }), message);
+  }
+});
+
+test("a program's own object is a connection, whatever else it has", () => {
+  const account = {
+    platform: "slack",
+    connection: "acme",
+    rateLimit,
+    ...rateLimit,
+    label: "Acme",
+    tokens: { access: "secret" },
+    scope: ["read"],
+    priority: "high",
+    algorithm: "RS256",
+    timeZone: "Asia/Tokyo",
+    cost: 2,
+  };
+  assert.equal(parseRequest(account, { cost: account.cost }).cost.units, 2);
+  const ranked = { ...good, priority: 1 };
+  assert.equal(parseRequest(ranked).niceness, 5);
+});
+
 test("niceness is optional and 0 by default", () => {
   const { niceness, ...rest } = good;
   assert.equal(niceness, 5);

@@ -61,13 +61,11 @@ test("bad input names its field and its rule", () => {
     assert.throws(() => parseRequest({ ...connection(1, 1), ...fields }, options), message);
 });
 
-test("scopes of OAuth and misspelled properties are ignored with a warning", async () => {
-  const cases = [{ scopes: ["read"] }, { fairness_key: "acme" }, { scope: named("a") }];
-  for (const fields of cases) {
-    const warned = once(process, "warning");
-    assert.equal(parseRequest({ ...connection(1, 1), ...(fields as object) }).scoping, undefined);
-    assert.match(String(await warned), new RegExp(`"${Object.keys(fields).join()}" .* is ignored`));
-  }
+test("scopes of OAuth are ignored with a warning", async () => {
+  const warned = once(process, "warning");
+  const account = { ...connection(1, 1), ...({ scopes: ["read"] } as object) };
+  assert.equal(parseRequest(account).scoping, undefined);
+  assert.match(String(await warned), /"scopes" .* is ignored/);
 });
 
 test("a job adds the last scopes, and the tenant of calls without one", async () => {

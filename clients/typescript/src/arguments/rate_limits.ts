@@ -35,7 +35,7 @@ export const DIMENSIONS: readonly Dimension[] = [
   "input_tokens",
   "output_tokens",
 ];
-const ALGORITHMS: readonly Algorithm[] = [
+export const ALGORITHMS: readonly Algorithm[] = [
   "sliding_window",
   "token_bucket",
   "leaky_bucket",
@@ -43,7 +43,7 @@ const ALGORITHMS: readonly Algorithm[] = [
   "gcra_continuous",
 ];
 
-const PERIODS: readonly Period[] = ["hour", "day", "month"];
+export const PERIODS: readonly Period[] = ["hour", "day", "month"];
 const PERIOD_SECONDS: Readonly<Record<Period, number>> = {
   hour: 3600,
   day: 24 * 3600,

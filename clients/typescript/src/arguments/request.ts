@@ -12,7 +12,7 @@ import type {
   Usage,
 } from "../connection.js";
 import { InvalidRequestError } from "../errors.js";
-import { warnOfNearMisses } from "./near_misses.js";
+import { refuseNearMisses } from "./near_misses.js";
 import type { CauseWatcher } from "../tracing/causes.js";
 import type { OuterCall } from "../nesting/outer_call.js";
 import { parseLimits, type ParsedLimit } from "./rate_limits.js";
@@ -128,7 +128,7 @@ function parse(
 ): ParsedRequest {
   const fields = object("connection", connection);
   const extra = parseOptions(options, known);
-  warnOfNearMisses(fields, (extra["niceness"] ?? fields["niceness"]) !== undefined);
+  refuseNearMisses(fields, extra);
   if (extra["deferAfterSeconds"] !== undefined && extra["maxWaitSeconds"] !== undefined) {
     throw new TypeError(
       "deferAfterSeconds and maxWaitSeconds are both set: a request has only one of them",
