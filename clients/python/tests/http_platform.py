@@ -132,13 +132,13 @@ def check_used(client, connection, used):
     (limit,) = connection.rate_limits
     option = "cost" if limit.dimension == "units" else "tokens"
     client.acquire(connection, timeout=PATIENCE, **{option: limit.request_count - used}).done()
-    assert client.try_acquire(connection) is None
+    assert client.try_acquire(connection, **{option: 1}) is None
 
 
 def pause_of(client, connection):
     """For how many more seconds a connection with room is paused."""
     try:
-        client.acquire(connection, max_wait=0).give_back()
+        client.acquire(connection, max_wait=0, tokens=0).give_back()
     except NotNow as error:
         return error.retry_after
     return 0

@@ -78,11 +78,11 @@ def go_on(platform):
 
 
 @each_library
-@pytest.mark.parametrize("tokens", [None, "usage"])
+@pytest.mark.parametrize("limits", [ONE, WITH_TOKENS], ids=["places", "tokens"])
 @pytest.mark.parametrize("end", ["read", "close"])
-def test_a_place_is_held_until_the_body_ends_or_is_closed(library, platform, go_on, tokens, end):
+def test_a_place_is_held_until_the_body_ends_or_is_closed(library, platform, go_on, limits, end):
     fake, url = FakeTurnstile(), platform.url + "/v1/chat/completions"
-    with streaming(library, fake, WITH_TOKENS, url, tokens=tokens) as (read, close):
+    with streaming(library, fake, limits, url) as (read, close):
         assert (read(), fake.in_flight) == (b"first", 1)
         if end == "read":
             go_on.set()

@@ -6,15 +6,18 @@ import asyncio
 import gzip
 import json
 import re
+import subprocess
+from functools import partial
 from importlib import import_module
 
 import httpx2
 import pytest
-from harness import PATIENCE, ROOT
+from harness import BINARY, PATIENCE, ROOT
 
-from turnstile import Connection, Headroom, RateLimit, TokenCount
-from turnstile.adaptors._tokens import Meter, estimate, uses_tokens
+from turnstile import Connection, Headroom, InvalidInput, RateLimit, TokenCount, wrap
+from turnstile.adaptors._tokens import Meter, estimate, token_limits, uses_tokens
 from turnstile.adaptors.httpx2 import AsyncThrottlingTransport, ThrottlingTransport
+from turnstile.testing import FakeTurnstile
 
 from .http_answers import Answer, events
 from .http_platform import LIBRARIES, check_used, hourly, pause_of
@@ -41,7 +44,7 @@ MESSAGE_EVENTS = [
 def test_a_shared_operation(case):
     uses = "nothing"
     if uses_tokens(case["method"], case["path"]):
-        has_output = estimate(case["path"], "", "usage", hourly("a")).output_tokens
+        has_output = estimate(case["path"], "", "usage", []).output_tokens
         uses = "input and output" if has_output else "input"
     assert uses == case["uses"]
 
@@ -49,7 +52,7 @@ def test_a_shared_operation(case):
 @pytest.mark.parametrize("case", SHARED["requests"], ids=lambda case: case["name"])
 def test_a_shared_request_is_estimated_as_by_the_gateway_or_slightly_higher(case):
     for accounting, tokens in case["tokens"].items():
-        estimated = estimate(case["path"], json.dumps(case["body"]), accounting, hourly("a"))
+        estimated = estimate(case["path"], json.dumps(case["body"]), accounting, [])
         assert 0 <= estimated.input_tokens - case["input"] <= 10
         assert 0 <= estimated.tokens - tokens <= 10
 
@@ -73,7 +76,7 @@ def test_a_shared_response(case):
 @pytest.mark.parametrize("body", [None, gzip.compress(b"{}"), "[" * 100_000], ids=type)
 def test_an_unreadable_body_takes_all_that_a_request_may_take(body):
     limit = RateLimit(30_000, 60, "tokens", headroom=Headroom(reserve=100))
-    estimated = estimate("/", body, "usage", Connection("a", "b", rate_limit=limit))
+    estimated = estimate("/", body, "usage", token_limits(Connection("a", "b", rate_limit=limit)))
     meter = Meter(estimated, "usage")
     meter.begin(500, "")
     assert estimated.tokens == meter.usage().tokens == 29_900
@@ -101,19 +104,77 @@ def test_a_call_is_charged_what_it_used(library, answers, used, client, platform
     connection = hourly(name, 5000, "tokens")
     platform.answers += answers()
     url = f"{platform.url}/v1/chat/completions?a=b"
-    library.call(client, connection, url, {"tokens": "usage"}, method="POST", json=ASK)
+    library.call(client, connection, url, method="POST", json=ASK)
     check_used(client, connection, used)
 
 
 @pytest.mark.parametrize("library", LIBRARIES.values(), ids=LIBRARIES)
-@pytest.mark.parametrize(("options", "used"), [({"tokens": "usage"}, 0), ({}, 1)])
-def test_reading_a_stored_answer_is_not_charged_its_usage(
-    library, options, used, client, platform, name
-):
+def test_reading_a_stored_answer_is_not_charged_its_usage(library, client, platform, name):
     connection = hourly(name, 5000, "tokens")
     platform.answers.append(Answer(body={"usage": USAGE}))
-    library.call(client, connection, f"{platform.url}/v1/responses/1", options)
-    check_used(client, connection, used)
+    library.call(client, connection, f"{platform.url}/v1/responses/1")
+    check_used(client, connection, 0)
+
+
+@pytest.mark.parametrize("library", LIBRARIES.values(), ids=LIBRARIES)
+@pytest.mark.parametrize(
+    ("count", "answer", "used"),
+    [(5000, {"usage": USAGE}, 37), (5000, {}, ESTIMATE), (500, {}, 500)],
+)
+def test_a_limit_that_only_an_operator_has_set_is_counted(
+    library, count, answer, used, shared_node, client, platform, name
+):
+    limit = ["--limit", f"{count}/3600s:tokens", "--node", shared_node.address]
+    subprocess.run([BINARY, "limits", "set", f"test/{name}", *limit], check=True, timeout=PATIENCE)
+    platform.answers += [Answer(body=answer), Answer(body={"usage": USAGE})]
+    url = f"{platform.url}/v1/responses"
+    library.call(client, hourly(name), url, method="POST", json=ASK)
+    library.call(client, hourly(name), f"{url}/1")
+    check_used(client, hourly(name, count, "tokens"), used)
+
+
+@pytest.mark.parametrize(
+    ("host", "options", "used"),
+    [
+        ("api.openai.com", {}, 800),
+        ("eu.api.openai.com", {}, 800),
+        ("acme.openai.azure.com", {}, ESTIMATE),
+        ("api.anthropic.com", {}, 37),
+        ("api.openai.com", {"tokens": "usage"}, 37),
+    ],
+)
+def test_the_host_decides_how_tokens_count_by_default(host, options, used, name):
+    fake, connection = FakeTurnstile(), hourly(name, 5000, "tokens")
+    inner = httpx2.MockTransport(lambda _: httpx2.Response(200, json={"usage": USAGE}))
+    with httpx2.Client(transport=ThrottlingTransport(fake, connection, inner, **options)) as http:
+        http.post(f"https://{host}/v1/chat/completions", json=ASK)
+    check_used(fake, connection, used)
+
+
+@pytest.mark.parametrize(
+    ("dimension", "refused", "accepted"),
+    [
+        ("tokens", {}, {"output_tokens": 5}),
+        ("input_tokens", {"tokens": 5}, {"input_tokens": 5}),
+        ("output_tokens", {"input_tokens": 5}, {"tokens": 0}),
+    ],
+)
+def test_a_call_must_state_the_tokens_that_a_limit_counts(
+    either, name, dimension, refused, accepted
+):
+    connection = hourly(name, 5000, dimension)
+    forms = [
+        partial(either.throttle, connection, list),
+        partial(either.try_throttle, connection, list),
+        lambda **options: asyncio.run(either.aio.throttle(connection, list, **options)),
+        lambda **options: asyncio.run(either.aio.try_throttle(connection, list, **options)),
+        lambda **options: wrap(connection, client=either, **options)(list)(),
+    ]
+    for call in forms:
+        with pytest.raises(InvalidInput, match="state an estimate, or 0") as raised:
+            call(**refused)
+        assert raised.value.field == dimension
+        assert call(**accepted) == []
 
 
 class Sdk:
@@ -154,9 +215,7 @@ def test_an_sdk_is_charged_its_usage(sdk, is_own_client, client, platform, name)
     platform.answers += [Answer(429, {"retry-after-ms": "1"}), Answer(body=sdk.answer)]
     platform.answers.append(events(*sdk.stream))
     kind = sdk.module.DefaultHttpxClient if is_own_client else httpx2.Client
-    http = kind(
-        transport=ThrottlingTransport(client, connection, tokens="usage", max_wait=PATIENCE)
-    )
+    http = kind(transport=ThrottlingTransport(client, connection, max_wait=PATIENCE))
     with sdk.blocking(api_key="none", base_url=platform.url, http_client=http) as api:
         assert sdk.create(api).usage is not None
         assert len(list(sdk.create(api, stream=True))) >= 2
@@ -166,9 +225,7 @@ def test_an_sdk_is_charged_its_usage(sdk, is_own_client, client, platform, name)
 @pytest.mark.xdist_group("sdks")
 def test_an_sdk_for_asyncio_is_charged_its_usage(sdk, client, platform, name):
     async def call():
-        transport = AsyncThrottlingTransport(
-            client.aio, connection, tokens="usage", max_wait=PATIENCE
-        )
+        transport = AsyncThrottlingTransport(client.aio, connection, max_wait=PATIENCE)
         http = sdk.module.DefaultAsyncHttpxClient(transport=transport)
         async with sdk.asynchronous(api_key="none", base_url=platform.url, http_client=http) as api:
             assert (await sdk.create(api)).usage is not None

@@ -17,7 +17,7 @@ import urllib3
 from turnstile import Connection, Follow, InvalidInput, RateLimit, Reading, WrongType
 from turnstile._jobs.scoping import JobScoping
 from turnstile._wire.messages import describe_blocker, to_limit
-from turnstile.adaptors._tokens import estimate
+from turnstile.adaptors._tokens import estimate, token_limits
 from turnstile.testing import FakeTurnstile
 from turnstile.v1 import throttle_pb2 as v1
 
@@ -97,7 +97,9 @@ def test_a_refusal_says_that_its_limit_follows():
 def test_only_a_guess_of_tokens_is_cut_to_the_stated_count(body, up_to, tokens):
     limit = RateLimit(100, 60, "tokens", follow=Follow(up_to=up_to))
     connection = Connection("test", "a", rate_limit=limit)
-    assert estimate("/v1/chat/completions", body, "openai", connection).tokens == tokens
+    assert (
+        estimate("/v1/chat/completions", body, "openai", token_limits(connection)).tokens == tokens
+    )
 
 
 def observed(*arguments, **options):

@@ -74,7 +74,8 @@ def test_reports_need_no_node(node, name, loss, monkeypatch):
     connection = model(name, 3600, RateLimit(9, 3600, follow=Follow()), RateLimit(max_concurrent=5))
     with Turnstile([node.address]) as real:
         client = FakeTurnstile() if loss == "fake" else real
-        permit, strict = client.acquire(connection), client.acquire(model(name + "-strict"))
+        permit = client.acquire(connection, tokens=1)
+        strict = client.acquire(model(name + "-strict"), tokens=1)
         if loss == "fake":
             client.is_reachable = False
         else:

@@ -40,7 +40,7 @@ def test_whole_numbers_of_any_type_are_accepted(three: Any) -> None:
     assert {name: getattr(message, name) for name in counts} == dict.fromkeys(counts, 3)
     assert message.max_wait.seconds == message.limits[0].window.seconds == 3
     fake = FakeTurnstile()
-    permit = fake.acquire(connection, tokens=three)
+    permit = fake.acquire(connection, tokens=three, input_tokens=1, output_tokens=1)
     assert permit.reconcile(three, input_tokens=three, output_tokens=three).overage == TokenCount(
         0, 2, 2
     )

@@ -74,7 +74,7 @@ def test_a_strict_reconcile_fails_without_a_current_estimate() -> None:
         late.reconcile(5, strict=True)
     with pytest.raises(NotOpen):
         fake.acquire(SLACK).reconcile(5, strict=True)
-    given_back, ended = fake.acquire(model), fake.acquire(model)
+    given_back, ended = fake.acquire(model, tokens=1), fake.acquire(model, tokens=1)
     given_back.give_back()
     ended.done()
     for permit in (given_back, ended):
@@ -94,7 +94,7 @@ def test_excess_tokens_count_from_the_reconcile_on() -> None:
     assert fake.throttle(MODEL, lambda: fake.clock.now, tokens=701) == 80
     # The usage can exceed the limit.
     assert (
-        fake.acquire(Connection("openai", "one", rate_limit=RateLimit(10, 60, "tokens")))
+        fake.acquire(Connection("openai", "one", rate_limit=RateLimit(10, 60, "tokens")), tokens=1)
         .reconcile(5000)
         .overage.tokens
         == 4999
@@ -139,7 +139,7 @@ def test_the_fake_can_be_unreachable() -> None:
     with pytest.raises(Unavailable):
         fake.acquire(SLACK)
     fake.is_reachable = True
-    permit = fake.acquire(MODEL)
+    permit = fake.acquire(MODEL, tokens=1)
     fake.is_reachable = False
     with pytest.raises(Unavailable):
         permit.reconcile(5, strict=True)
@@ -241,7 +241,7 @@ def test_a_damaged_foreign_or_overdue_ticket_is_refused() -> None:
     with pytest.raises(InvalidInput, match="ticket: is damaged"):
         fake.acquire(ONE_A_MINUTE, ticket=ticket + "x")
     with pytest.raises(InvalidInput, match="another connection"):
-        fake.acquire(MODEL, ticket=ticket)
+        fake.acquire(MODEL, tokens=1, ticket=ticket)
     fake.clock.advance(60 + 3600)
     fake.acquire(ONE_A_MINUTE, ticket=ticket).done()
     fake.clock.advance(1)

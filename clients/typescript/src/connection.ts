@@ -239,12 +239,13 @@ export interface TryOptions extends Scoping {
   cost?: number | undefined;
   /**
    * Estimated tokens, input and output together, for limits on tokens; 0 to 4,294,967,295. Default:
-   * the sum of `inputTokens` and `outputTokens`, or 1 if neither is set.
+   * the sum of `inputTokens` and `outputTokens`. A request fails with `InvalidRequestError` if a
+   * limit counts tokens that it does not state. 0 stands for a call that uses no tokens.
    */
   tokens?: number | undefined;
-  /** Estimated input tokens, for limits on input tokens. Default: 1. */
+  /** Estimated input tokens, which limits on input tokens require. */
   inputTokens?: number | undefined;
-  /** Maximum output tokens, for limits on output tokens. Default: 1. */
+  /** Maximum output tokens, which limits on output tokens require. */
   outputTokens?: number | undefined;
   /**
    * Id of the request, such as the id of a workflow: 1 to 256 bytes of UTF-8. A retry with the same

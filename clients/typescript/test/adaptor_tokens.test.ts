@@ -1,7 +1,9 @@
 /** The adaptors count tokens, also as the `fetch` of OpenAI's and Anthropic's clients. */
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { promisify } from "node:util";
 
 import Anthropic from "@anthropic-ai/sdk";
 import axios from "axios";
@@ -16,6 +18,7 @@ import {
 } from "../src/adaptors/tokens.js";
 import { throttledAdapter, throttledFetch } from "../src/index.js";
 import { parseRequest } from "../src/arguments/request.js";
+import { tokenLimits } from "../src/arguments/token_limit.js";
 import { FakeTurnstile } from "../src/testing/index.js";
 import { client } from "./support/client.js";
 import {
@@ -28,7 +31,7 @@ import {
   startPlatform,
   type Answer,
 } from "./support/http_platform.js";
-import { startNode } from "./support/processes.js";
+import { TURNSTILE, startNode } from "./support/processes.js";
 
 interface Shared {
   operations: { method: string; path: string; uses: string }[];
@@ -112,7 +115,7 @@ test("an unreadable body takes all that a request may take", () => {
   const rateLimit = { ...one.rateLimit, headroom: { reserve: 100 } };
   const { limits } = parseRequest({ ...one, rateLimit });
   for (const body of [undefined, "\u001f"]) {
-    const estimated = estimate("/", body, "usage", limits);
+    const estimated = estimate("/", body, "usage", tokenLimits(limits));
     const meter = new Meter(estimated, "usage");
     meter.begin({ status: 500, header: () => undefined });
     assert.deepEqual([estimated.tokens, meter.usage()?.tokens], [29_900, 29_900]);
@@ -134,7 +137,7 @@ for (const [name, library] of LIBRARIES) {
     for (const [answers, used] of ANSWERS) {
       const [fake, one] = [new FakeTurnstile(), hourly(5000, "tokens")];
       platform.answers.push(...answers, COMPLETION);
-      const call = library(fake, one, { tokens: "usage" });
+      const call = library(fake, one);
       await call(`${platform.url}/v1/chat/completions?a=b`, JSON.stringify(ASK));
       await call(`${platform.url}/v1/responses/stored`);
       await checkUsed(fake, one, used);
@@ -150,9 +153,65 @@ test("the body of a Request is estimated, and still sent", async (t) => {
   ];
   const body = JSON.stringify(ASK);
   const request = new Request(`${url}/v1/messages`, { method: "POST", body });
-  await (await throttledFetch(fake, one, { tokens: "usage" })(request)).text();
+  await (await throttledFetch(fake, one)(request)).text();
   assert.equal(seen[0]?.body, body);
   await checkUsed(fake, one, ESTIMATE);
+});
+
+test("a limit that only an operator has set is counted", async (t) => {
+  const [node, platform] = [await startNode(t), await startPlatform(t)];
+  const turnstile = client(t, node.address);
+  const cases: [count: number, Answer, used: number][] = [
+    [5000, COMPLETION, 37],
+    [500, {}, 500],
+  ];
+  for (const [, library] of LIBRARIES) {
+    for (const [count, answer, used] of cases) {
+      const one = hourly();
+      const { rateLimit } = hourly(count, "tokens");
+      const key = `${one.platform}/${one.connection}`;
+      const limit = ["--limit", `${count}/3600s:tokens`, "--node", node.address];
+      await promisify(execFile)(TURNSTILE, ["limits", "set", key, ...limit]);
+      platform.answers.push(answer, COMPLETION);
+      const call = library(turnstile, one);
+      await call(`${platform.url}/v1/responses`, JSON.stringify(ASK));
+      await call(`${platform.url}/v1/responses/stored`);
+      await checkUsed(turnstile, { ...one, rateLimit }, used);
+    }
+  }
+});
+
+test("the host decides how tokens count by default", async () => {
+  const cases: [host: string, tokens: Accounting | undefined, used: number][] = [
+    ["api.openai.com", undefined, 800],
+    ["acme.openai.azure.com", undefined, ESTIMATE],
+    ["api.anthropic.com", undefined, 37],
+    ["api.openai.com", "usage", 37],
+  ];
+  const fetch = () => Promise.resolve(Response.json({ usage }));
+  for (const [host, tokens, used] of cases) {
+    const [fake, one] = [new FakeTurnstile(), hourly(5000, "tokens")];
+    const send = throttledFetch(fake, one, { fetch, tokens });
+    const init = { method: "POST", body: JSON.stringify(ASK) };
+    await (await send(`https://${host}/v1/chat/completions`, init)).text();
+    await checkUsed(fake, one, used);
+  }
+});
+
+test("a call must state the tokens that a limit counts", async (t) => {
+  const cases = [
+    ["tokens", "tokens", {}, { outputTokens: 5 }],
+    ["input_tokens", "inputTokens", { tokens: 5 }, { inputTokens: 5 }],
+    ["output_tokens", "outputTokens", { inputTokens: 5 }, { tokens: 0 }],
+  ] as const;
+  for (const throttler of [new FakeTurnstile(), client(t, (await startNode(t)).address)]) {
+    for (const [dimension, field, refused, accepted] of cases) {
+      const one = { ...hourly(), rateLimit: { requestCount: 5000, windowSeconds: 60, dimension } };
+      const error = { reason: "BAD_INPUT", field, message: /state an estimate, or 0/ };
+      await assert.rejects(throttler.acquire(one, refused), error);
+      assert.equal(await throttler.throttle(one, () => "sent", accepted), "sent");
+    }
+  }
 });
 
 interface Settings {
@@ -196,7 +255,7 @@ test("the clients of platforms", async (t) => {
       const refusal = { status: 429, headers: { "retry-after-ms": "1" } };
       const { url } = await startPlatform(t, refusal, ...answers);
       const one = hourly(1000, "tokens");
-      const fetch = throttledFetch(turnstile, one, { tokens: "usage" });
+      const fetch = throttledFetch(turnstile, one);
       const settings = { apiKey: "none", baseURL: url, fetch };
       assert.ok("usage" in (await create(settings, false)));
       const received = [];
@@ -229,7 +288,7 @@ test("axios counts tokens however its URL is split", async (t) => {
     ["/v1/messages", ""],
   ] as const) {
     const [fake, one] = [new FakeTurnstile(), hourly(5000, "tokens")];
-    const adapter = throttledAdapter(fake, one, axios.getAdapter("http"), { tokens: "usage" });
+    const adapter = throttledAdapter(fake, one, axios.getAdapter("http"));
     await axios.post(path, ASK, { adapter, baseURL: url + base, proxy: false });
     await checkUsed(fake, one, ESTIMATE);
   }

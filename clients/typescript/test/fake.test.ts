@@ -126,7 +126,7 @@ test("returned slots and unused tokens are free again", async () => {
   assert.deepEqual(refunded, { tokens: 50, inputTokens: 0, outputTokens: 0 });
   await (await waiting).giveBack();
   assert.ok(await fake.tryAcquire(model, { tokens: 60 }));
-  assert.equal(await fake.tryAcquire(model), null);
+  assert.equal(await fake.tryAcquire(model, { tokens: 1 }), null);
 });
 
 test("an estimate is reconciled once, and only while its window is open", async () => {
@@ -139,11 +139,11 @@ test("an estimate is reconciled once, and only while its window is open", async 
   ];
   const model = { platform, connection: name, niceness: 0, rateLimits };
   const isNotOpen = { name: NotOpenError.name, code: "NOT_FOUND", reason: "NOT_OPEN" };
-  const permit = await fake.acquire(model, { tokens: 90 });
+  const permit = await fake.acquire(model, { tokens: 90, outputTokens: 1 });
   assert.equal((await permit.reconcile({ tokens: 40 })).refunded.tokens, 50);
   assert.equal((await permit.reconcile({ tokens: 100 })).refunded.tokens, 50);
-  assert.equal(await fake.tryAcquire(model, { tokens: 61 }), null);
-  const late = await fake.acquire(model, { tokens: 60 });
+  assert.equal(await fake.tryAcquire(model, { tokens: 61, outputTokens: 1 }), null);
+  const late = await fake.acquire(model, { tokens: 60, outputTokens: 1 });
   late.done(); // eslint-disable-line @typescript-eslint/no-unsafe-call
   // The longest window of the limits that count tokens applies, which is 60 s.
   await fake.advance(59.999);
@@ -151,7 +151,7 @@ test("an estimate is reconciled once, and only while its window is open", async 
   await fake.advance(0.001);
   await assert.rejects(permit.reconcile({ tokens: 40 }, { strict: true }), isNotOpen);
   await assert.rejects(late.reconcile({ tokens: 70 }, { strict: true }), isNotOpen);
-  const other = await fake.acquire(model, { tokens: 1 });
+  const other = await fake.acquire(model, { tokens: 1, outputTokens: 1 });
   await fake.advance(60);
   await assert.rejects(other.reconcile({ tokens: 1 }, { strict: true }), isNotOpen);
 });

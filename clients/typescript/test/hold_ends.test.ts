@@ -37,7 +37,7 @@ test("a process that is frozen right after a call has freed its place", async (t
     await t.test(way, async () => {
       assert.equal((await lines.next()).value, way);
       await until("the process is stopped", isStopped);
-      const next = turnstile.throttle(one, () => "ran", { timeoutSeconds: 60 });
+      const next = turnstile.throttle(one, () => "ran", { tokens: 0, timeoutSeconds: 60 });
       assert.equal(await next.finally(() => child.kill("SIGCONT")), "ran");
     });
   }

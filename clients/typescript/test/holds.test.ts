@@ -77,7 +77,7 @@ test("holds", async (t) => {
         rateLimit: { ...rateLimit, dimension: "tokens" as const },
         scopes: [{ name: "mailbox", rateLimit: { maxConcurrent: 1, leaseSeconds: 3600 } }],
       };
-      const permit = await turnstile.acquire(one);
+      const permit = await turnstile.acquire(one, { tokens: 1 });
       assert.ok(await isFull(other, one));
       await end(permit);
       await freed(other, one);

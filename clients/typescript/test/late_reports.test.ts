@@ -42,6 +42,7 @@ for (const loss of ["its client is closed", ...(IS_LONG ? ["its node is killed"]
     const turnstile = client(t, node.address);
     const permit = await turnstile.acquire(
       having(tokens(3600), following(9), { maxConcurrent: 5 }),
+      { tokens: 1 },
     );
     await (loss === "its node is killed" ? kill(node.child, "SIGKILL") : turnstile.close());
     observe(permit, { status: 200, headers: budget(9, 8) });

@@ -63,9 +63,9 @@ test("each kind of limit at a node", async (t) => {
   for (const [limit, message] of blockers) {
     await t.test(`a refusal describes ${JSON.stringify(limit)}`, async () => {
       const one = having(limit);
-      await using permit = await turnstile.acquire(one);
+      await using permit = await turnstile.acquire(one, { tokens: 1 });
       assert.equal(permit.hold !== undefined, "maxConcurrent" in limit);
-      const refused = turnstile.acquire(one, { maxWaitSeconds: 0 });
+      const refused = turnstile.acquire(one, { tokens: 1, maxWaitSeconds: 0 });
       await assert.rejects(refused, { name: "NotNowError", message });
     });
   }

@@ -12,6 +12,7 @@ import { throttledFetch, type AnyLimit, type Permit } from "../src/index.js";
 import { reportFor } from "../src/observation.js";
 import { parseRequest } from "../src/arguments/request.js";
 import { parseJobScoping } from "../src/arguments/scoping.js";
+import { tokenLimits } from "../src/arguments/token_limit.js";
 import { FakeTurnstile } from "../src/testing/index.js";
 import { budget, following, having, observe } from "./support/budgets.js";
 import { hourly, LIBRARIES, startPlatform } from "./support/http_platform.js";
@@ -176,7 +177,7 @@ test("an estimate may exceed the stated count, unless the body cannot be read", 
     const { limits } = parseRequest(
       having({ ...following(100, { upTo }), dimension: "tokens" as const }),
     );
-    return estimate("/", body, "openai", limits).tokens;
+    return estimate("/", body, "openai", tokenLimits(limits)).tokens;
   };
   const body = JSON.stringify({ max_tokens: 5000 });
   assert.deepEqual([tokensFor(body), tokensFor(body, 900), tokensFor(undefined)], [5000, 900, 100]);

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from ._token_limit import TokenLimit
+
 
 class TurnstileError(Exception):
     """Base class of all errors of this package. Errors can be pickled."""
@@ -9,6 +11,9 @@ class TurnstileError(Exception):
 
 class InvalidInput(TurnstileError, ValueError):
     """An argument is not valid."""
+
+    _token_limit: TokenLimit | None = None
+    """The limit on tokens by which a node has refused the request."""
 
     def __init__(self, field: str, rule: str) -> None:
         super().__init__(field, rule)

@@ -36,12 +36,20 @@ from ._holds.lease import Lease
 from ._jobs.job import scoped
 from ._penalty import Penalty
 from ._sessions.nested_lookups import FIRST_PAUSE_SECONDS
-from ._wire.messages import Grant, describe_blocker
+from ._wire.messages import Grant, describe_blocker, describe_limit, to_limit
 from ._wire.pending import PendingAcquire
 from ._wire.report import Report
 from .connection import Connection, ConnectionLike, RateLimit, all_limits
 from .decorator import replace_default_client
-from .errors import DeadlineExceeded, Deferred, NotNow, NotOpen, Unavailable, WrongType
+from .errors import (
+    DeadlineExceeded,
+    Deferred,
+    InvalidInput,
+    NotNow,
+    NotOpen,
+    Unavailable,
+    WrongType,
+)
 from .permit import Reconciled, Slot, TokenCount, Usage
 from .throttling import AsyncThrottling, BlockingThrottling
 
@@ -411,6 +419,7 @@ class FakeTurnstile(BlockingThrottling):
         connection, ticket, now = pending.connection, pending.message.ticket, self.clock.nanos
         for limit in all_limits(connection):
             find_zone(limit.time_zone)
+            _check_estimate(pending, limit)
         state = self._state_of(connection, None)
         holder = self._tickets.holder_of(ticket, state, now) if ticket else None
         arrival = next(self._numbers) if holder is None else holder.arrival
@@ -547,16 +556,28 @@ def _has_places(limits: tuple[RateLimit, ...]) -> bool:
     return any(limit.max_concurrent for limit in limits)
 
 
+def _check_estimate(pending: PendingAcquire, limit: RateLimit) -> None:
+    """Refuses a request that a limit on tokens can't count, as a node does."""
+    message, dimension = pending.message, limit.dimension
+    stated = [name for name in _TOKENS if message.HasField(name)]
+    # Either part implies a total, and a total of 0 implies both parts.
+    is_implied = (
+        bool(stated) if dimension == "tokens" else "tokens" in stated and not message.tokens
+    )
+    if dimension != "units" and dimension not in stated and not is_implied:
+        raise InvalidInput(
+            dimension,
+            f"is not set, but the limit of {describe_limit(to_limit(limit))} applies: "
+            "state an estimate, or 0 for a call that uses none",
+        )
+
+
 def _create_charge(pending: PendingAcquire, limits: tuple[RateLimit, ...], units: int) -> Charge:
     message = pending.message
-    estimates: dict[str, int] = {
-        name: getattr(message, name) for name in _TOKENS if message.HasField(name)
-    }
-    # The defaults of the nodes: `tokens` is the sum of the other two, and 1 without any estimate.
-    if estimates:
-        estimates.setdefault("tokens", message.input_tokens + message.output_tokens)
+    total = message.input_tokens + message.output_tokens
+    tokens = message.tokens if message.HasField("tokens") else total
+    input_tokens, output_tokens = message.input_tokens, message.output_tokens
     window = max(map(span_of, limits), default=0)
-    tokens, input_tokens, output_tokens = (estimates.get(name, 1) for name in _TOKENS)
     charge = Charge(0, window, units, tokens, input_tokens, output_tokens, message.niceness)
     charge.places = int(_has_places(limits))
     return replace(charge, request_id=pending.request_id, arguments=pending.arguments)

@@ -119,7 +119,9 @@ class BlockingThrottling(ABC):
         :param niceness: priority of this request. Default: the connection's.
         :param cost: number of units that the request uses, at least 1. A cost above a limit's count
             fails with :class:`~turnstile.CostOverLimit`.
-        :param tokens: estimated number of tokens, input and maximum output together.
+        :param tokens: estimated number of tokens, input and maximum output together. Under a limit
+            on tokens, a request without an estimate fails with :class:`~turnstile.InvalidInput`.
+            0 stands for a call that uses no tokens.
         :param input_tokens: estimated number of input tokens, for limits that count them.
         :param output_tokens: maximum number of output tokens, for limits that count them.
         :param request_id: id of the request. A retry with the same id is not charged again. If
@@ -206,6 +208,8 @@ class BlockingThrottling(ABC):
         niceness: int | None = None,
         cost: int = 1,
         tokens: int | None = None,
+        input_tokens: int | None = None,
+        output_tokens: int | None = None,
         request_id: RequestId | None = None,
         defer_after: float | None = None,
         ticket: str | None = None,
@@ -233,6 +237,8 @@ class BlockingThrottling(ABC):
             "niceness": niceness,
             "cost": cost,
             "tokens": tokens,
+            "input_tokens": input_tokens,
+            "output_tokens": output_tokens,
             "defer_after": defer_after,
         }
         permit = self.acquire(connection, request_id=request_id, ticket=ticket, **options)
@@ -295,6 +301,8 @@ class BlockingThrottling(ABC):
         niceness: int | None = None,
         cost: int = 1,
         tokens: int | None = None,
+        input_tokens: int | None = None,
+        output_tokens: int | None = None,
         on_unreachable: OnUnreachable = "closed",
         scopes: Sequence[ScopeLike] | None = None,
         fairness_key: str | None = None,
@@ -308,9 +316,16 @@ class BlockingThrottling(ABC):
         _check.blocking_function("fn", fn)
         connection = scoped(connection, scopes, fairness_key, fairness_weight, label)
         unthrottled = nullcontext() if fails_open(on_unreachable) else None
+        options: dict[str, Any] = {
+            "niceness": niceness,
+            "cost": cost,
+            "tokens": tokens,
+            "input_tokens": input_tokens,
+            "output_tokens": output_tokens,
+        }
         permit: AbstractContextManager[object] | None
         try:
-            permit = self.try_acquire(connection, niceness=niceness, cost=cost, tokens=tokens)
+            permit = self.try_acquire(connection, **options)
         except Unavailable:
             permit = unthrottled
         if permit is None:
@@ -319,9 +334,7 @@ class BlockingThrottling(ABC):
             result = fn()
             if not _lazy.is_lazy(result) or not isinstance(permit, BasePermit):
                 return result
-            return self._start(
-                result, permit, connection, niceness=niceness, cost=cost, tokens=tokens
-            )
+            return self._start(result, permit, connection, **options)
 
     def _start(self, result: T, permit: BasePermit, connection: Connection, **options: Any) -> T:
         """Handles a lazy result. If it needs another slot, that has these options."""
@@ -462,6 +475,8 @@ class AsyncThrottling(ABC):
         niceness: int | None = None,
         cost: int = 1,
         tokens: int | None = None,
+        input_tokens: int | None = None,
+        output_tokens: int | None = None,
         request_id: RequestId | None = None,
         defer_after: float | None = None,
         ticket: str | None = None,
@@ -486,6 +501,8 @@ class AsyncThrottling(ABC):
             niceness=niceness,
             cost=cost,
             tokens=tokens,
+            input_tokens=input_tokens,
+            output_tokens=output_tokens,
             request_id=request_id,
             defer_after=defer_after,
             ticket=ticket,
@@ -542,6 +559,8 @@ class AsyncThrottling(ABC):
         niceness: int | None = None,
         cost: int = 1,
         tokens: int | None = None,
+        input_tokens: int | None = None,
+        output_tokens: int | None = None,
         on_unreachable: OnUnreachable = "closed",
         scopes: Sequence[ScopeLike] | None = None,
         fairness_key: str | None = None,
@@ -552,9 +571,16 @@ class AsyncThrottling(ABC):
         _check.function("fn", fn)
         connection = scoped(connection, scopes, fairness_key, fairness_weight, label)
         unthrottled = nullcontext() if fails_open(on_unreachable) else None
+        options: dict[str, Any] = {
+            "niceness": niceness,
+            "cost": cost,
+            "tokens": tokens,
+            "input_tokens": input_tokens,
+            "output_tokens": output_tokens,
+        }
         permit: AbstractAsyncContextManager[object] | None
         try:
-            permit = await self.try_acquire(connection, niceness=niceness, cost=cost, tokens=tokens)
+            permit = await self.try_acquire(connection, **options)
         except Unavailable:
             permit = unthrottled
         if permit is None:

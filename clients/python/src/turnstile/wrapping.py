@@ -31,6 +31,8 @@ def wrap(
     niceness: PerCall[int] = None,
     cost: PerCall[int] = None,
     tokens: PerCall[int] = None,
+    input_tokens: PerCall[int] = None,
+    output_tokens: PerCall[int] = None,
     label: PerCall[str] = None,
 ) -> Callable[[_F], _F]:
     """Makes each call of a function wait for a slot. No call is dropped.
@@ -61,6 +63,8 @@ def wrap(
         "niceness": niceness,
         "cost": cost,
         "tokens": tokens,
+        "input_tokens": input_tokens,
+        "output_tokens": output_tokens,
         "label": label,
     }
 

@@ -118,8 +118,8 @@ class AxiosCall {
 
   async run(): Promise<AxiosAnswer> {
     const { signal, cancelToken, method = "get", baseURL = "", url: path = "" } = this.#config;
-    // Only the end of the path matters.
-    const url = path === "" ? baseURL : `/${path}`;
+    // Only the host and the end of the path matter.
+    const url = path === "" ? baseURL : URL.canParse(path) ? path : `${baseURL}/${path}`;
     const cancel = (reason: unknown) => {
       this.#waits.abort(reason);
     };

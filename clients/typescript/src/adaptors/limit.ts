@@ -5,6 +5,8 @@
  *
  * Must not: know a library.
  */
+import { isDeepStrictEqual } from "node:util";
+
 import type { AnyConnection, PenalizeOptions } from "../connection.js";
 import { NotOpenError, ThrottleError } from "../errors.js";
 import { OwnHold, type Hold } from "../hold.js";
@@ -21,12 +23,21 @@ import {
   parseRequest,
 } from "../arguments/request.js";
 import { snapshotConnection } from "../arguments/snapshot.js";
+import { refusingLimits, tokenLimits, type TokenLimit } from "../arguments/token_limit.js";
 import type { Throttler } from "../throttler.js";
 import { boolean, duration, oneOf, optional } from "../arguments/values.js";
 import { readAhead, watched, type Source } from "./body.js";
 import { held } from "./held_body.js";
 import { bytesAhead, mayRefuse, readRefusal, type Head, type Refusal } from "./refusal.js";
-import { ACCOUNTINGS, Meter, NO_TOKENS, estimate, usesTokens, type Accounting } from "./tokens.js";
+import {
+  ACCOUNTINGS,
+  Meter,
+  NO_TOKENS,
+  accountingOf,
+  estimate,
+  usesTokens,
+  type Accounting,
+} from "./tokens.js";
 
 const DEFAULT_MAX_PAUSE_SECONDS = 3600;
 
@@ -46,7 +57,10 @@ export interface AdaptorOptions {
    * Default: 3600.
    */
   maxPauseSeconds?: number | undefined;
-  /** How the platform counts tokens. Default: each request counts as one token. */
+  /**
+   * How the platform counts tokens. Default: `"openai"` and `"azure"` at the hosts of these
+   * platforms, and otherwise `"usage"`.
+   */
   tokens?: Accounting | undefined;
   /** Text that operators see beside each waiting request. Default: that of the running job. */
   label?: string | undefined;
@@ -147,20 +161,10 @@ export class Attempt {
    * request has a hold, `send` gets the signal of its loss, and the hold goes on until `end`.
    */
   async send<T>(request: Outgoing, send: (lost?: AbortSignal) => Promise<T>): Promise<T> {
-    const { throttler, maxWaitSeconds, tokens, label } = this.#limit;
+    const { throttler, maxWaitSeconds, label } = this.#limit;
     const connection = this.#connection;
     if (connection === null) return await send();
-    let counts: TokenCount | undefined;
-    const limits =
-      tokens === undefined ? [] : allLimits(parseRequest(connection, {}, currentJob()?.scoping));
-    if (tokens !== undefined && limits.some(({ dimension }) => dimension !== "units")) {
-      counts = NO_TOKENS;
-      const [path = ""] = request.url.split(/[?#]/);
-      if (usesTokens(request.method, path)) {
-        counts = estimate(path, await textOf(await request.body()), tokens, limits);
-        this.#meter = new Meter(counts, tokens);
-      }
-    }
+    const limits = tokenLimits(allLimits(parseRequest(connection, {}, currentJob()?.scoping)));
     const sendRequest = async (permit: Permit) => {
       this.#permit = permit;
       this.#hold = permit.hold;
@@ -173,8 +177,29 @@ export class Attempt {
       }
     };
     const { signal, timeoutSeconds } = request;
-    const options = { ...counts, signal, timeoutSeconds, maxWaitSeconds, label };
-    return await throttler.throttle(connection, sendRequest, options);
+    for (;;) {
+      const counts = limits.length === 0 ? undefined : await this.#estimate(request, limits);
+      const options = { ...counts, signal, timeoutSeconds, maxWaitSeconds, label };
+      try {
+        return await throttler.throttle(connection, sendRequest, options);
+      } catch (error) {
+        // A refusal names a limit on tokens that the connection may not state, such as an
+        // operator's. The next estimate fits that limit.
+        const limit = this.#permit === undefined ? refusingLimits.get(error as object) : undefined;
+        if (limit === undefined || limits.some((it) => isDeepStrictEqual(it, limit))) throw error;
+        limits.push(limit);
+      }
+    }
+  }
+
+  /** Returns the tokens to charge, and prepares to read the usage. */
+  async #estimate(request: Outgoing, limits: readonly TokenLimit[]): Promise<TokenCount> {
+    const [path = ""] = request.url.split(/[?#]/);
+    if (!usesTokens(request.method, path)) return NO_TOKENS;
+    const accounting = this.#limit.tokens ?? accountingOf(request.url);
+    const counts = estimate(path, await textOf(await request.body()), accounting, limits);
+    this.#meter = new Meter(counts, accounting);
+    return counts;
   }
 
   /** Reports the head of a response, in the form of any library, to limits that follow. */

@@ -1,7 +1,6 @@
 /** Estimates the tokens of a call to a language model, and reads its usage from the response. */
-import { highestCount } from "../arguments/follow.js";
 import type { TokenCount } from "../permit.js";
-import type { ParsedLimit } from "../arguments/rate_limits.js";
+import type { TokenLimit } from "../arguments/token_limit.js";
 import { MAX_U32 } from "../arguments/values.js";
 import type { Head } from "./refusal.js";
 
@@ -14,6 +13,8 @@ export type Accounting = "openai" | "azure" | "usage";
 export const ACCOUNTINGS: readonly Accounting[] = ["openai", "azure", "usage"];
 export const NO_TOKENS: TokenCount = { tokens: 0, inputTokens: 0, outputTokens: 0 };
 
+const OPENAI_HOST = /(^|\.)api\.openai\.com$/;
+const AZURE_HOST = /\.(openai|cognitiveservices|services\.ai)\.azure\.com$/;
 const FREE = [
   /\/(count_tokens|input_tokens|(de)?tokenize|moderations|batches|cancel|files|chatcmpl[^/]*)\/?$/,
   /\/audio\/(speech|transcriptions|translations)\/?$/,
@@ -41,6 +42,13 @@ const MAX_JSON_LENGTH = 8 * 1024 * 1024;
 
 type Fields = Record<string, unknown>;
 
+/** How the platform at a URL counts, unless the program states that. */
+export function accountingOf(url: string): Accounting {
+  const host = URL.parse(url)?.hostname ?? "";
+  if (OPENAI_HOST.test(host)) return "openai";
+  return AZURE_HOST.test(host) ? "azure" : "usage";
+}
+
 /** Whether a request may make a model work. An unknown operation does, which is safe. */
 export function usesTokens(method: string, path: string): boolean {
   return /^(POST|PUT|PATCH)$/i.test(method) && !FREE.some((pattern) => pattern.test(path));
@@ -54,7 +62,7 @@ export function estimate(
   path: string,
   body: string | undefined,
   accounting: Accounting,
-  limits: readonly ParsedLimit[],
+  limits: readonly TokenLimit[],
 ): TokenCount {
   const fields = body === "" ? {} : parse(body ?? "");
   // A body that cannot be read may be of any size.
@@ -65,15 +73,12 @@ export function estimate(
   const output = EMBEDDING.test(path) ? 0 : each * answers;
   const total = accounting === "openai" ? Math.max(text, maximum > 0 ? output : 0) : text + output;
   // A guess for an unread body must not exceed a real budget by far, so it keeps the stated count.
-  const countOf = (limit: ParsedLimit) => (fields ? highestCount(limit) : limit.count);
+  const countOf = (limit: TokenLimit) => (fields ? limit.highest : limit.stated);
   // An estimate is rough, so the platform may accept a request that seems too large.
   const fit = (tokens: number, dimension: string) =>
     limits
       .filter((limit) => limit.dimension === dimension)
-      .reduce(
-        (least, limit) => Math.min(least, countOf(limit) - (limit.headroom?.reserve ?? 0)),
-        Math.min(tokens, MAX_U32),
-      );
+      .reduce((least, limit) => Math.min(least, countOf(limit)), Math.min(tokens, MAX_U32));
   return {
     tokens: fit(total, "tokens"),
     inputTokens: fit(text, "input_tokens"),

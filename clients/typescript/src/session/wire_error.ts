@@ -2,8 +2,11 @@
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import type { Any } from "@bufbuild/protobuf/wkt";
 
+import { refusingLimits, type TokenLimit } from "../arguments/token_limit.js";
+import { MAX_U32 } from "../arguments/values.js";
 import { fromDuration, secondsOf } from "../base/duration.js";
 import {
+  InvalidRequestError,
   throttleError,
   type ThrottleError,
   type ThrottleErrorCode,
@@ -17,8 +20,15 @@ import {
   RetryInfoSchema,
   StatusSchema,
 } from "../gen/error_details_pb.js";
+import { Dimension, RateLimitSchema } from "../gen/turnstile/v1/throttle_pb.js";
 import { GrpcError, STATUS_NAMES } from "../grpc/status.js";
 import { decode } from "./decode.js";
+
+const TOKEN_DIMENSIONS: Partial<Record<Dimension, TokenLimit["dimension"]>> = {
+  [Dimension.TOKENS]: "tokens",
+  [Dimension.INPUT_TOKENS]: "input_tokens",
+  [Dimension.OUTPUT_TOKENS]: "output_tokens",
+};
 
 /** The names of arguments, by the protobuf field that has another name. */
 const FIELD_NAMES: Readonly<Record<string, string>> = {
@@ -54,7 +64,20 @@ export function errorOfStatus(
   // The code and the message are valid even if the details are malformed.
   const status = decode(StatusSchema, statusDetails);
   for (const detail of status?.details ?? []) addDetail(details, detail);
-  return throttleError(message, details);
+  const error = throttleError(message, details);
+  const limit = status?.details.map(tokenLimitIn).find((it) => it !== undefined);
+  if (limit !== undefined && error instanceof InvalidRequestError) refusingLimits.set(error, limit);
+  return error;
+}
+
+function tokenLimitIn(detail: Any): TokenLimit | undefined {
+  const limit = unpack(detail, "turnstile.v1.RateLimit", RateLimitSchema);
+  const dimension = limit && TOKEN_DIMENSIONS[limit.dimension];
+  if (limit === undefined || dimension === undefined) return undefined;
+  const { requestCount, follow, headroom } = limit;
+  const highest = follow === undefined ? requestCount : (follow.upTo ?? MAX_U32);
+  const reserve = headroom?.reserve ?? 0;
+  return { dimension, stated: requestCount - reserve, highest: highest - reserve };
 }
 
 /** Converts the error of a unary call. Throws an error that is not a `GrpcError` again. */

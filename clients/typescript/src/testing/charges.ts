@@ -26,16 +26,14 @@ export interface Charge {
   readonly corrects?: Pick<Charge, "at" | "amounts">;
 }
 
-/** Returns the cost of a request in each dimension. Token counts that are not set count as 1. */
+/** Returns the cost of a request in each dimension. */
 export function amountsOf(cost: ParsedCost): Record<Dimension, number> {
-  const { inputTokens, outputTokens } = cost;
-  const isStated = inputTokens !== undefined || outputTokens !== undefined;
-  const sum = isStated ? (inputTokens ?? 0) + (outputTokens ?? 0) : 1;
+  const { inputTokens = 0, outputTokens = 0 } = cost;
   return {
     units: cost.units,
-    tokens: cost.tokens ?? sum,
-    input_tokens: inputTokens ?? 1,
-    output_tokens: outputTokens ?? 1,
+    tokens: cost.tokens ?? inputTokens + outputTokens,
+    input_tokens: inputTokens,
+    output_tokens: outputTokens,
   };
 }
 

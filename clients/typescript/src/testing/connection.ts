@@ -54,11 +54,12 @@ export class FakeConnection {
     return route;
   }
 
-  /** @throws InvalidRequestError if the request can never fit, or has an unknown time zone. */
+  /** @throws InvalidRequestError if the request can never be charged, or has an unknown zone. */
   admit(request: ParsedRequest, now: bigint): void {
     const { path } = this.routeOf(request);
     for (const [index, account] of path.entries()) {
       checkZones(account === this.whole ? "" : `scopes[${index}].`, account, request, now);
+      checkEstimate(account, request);
       checkCost(account, request);
     }
     this.hasPlaces ||= allLimits(request).some(({ concurrency }) => concurrency !== undefined);
@@ -94,6 +95,29 @@ function checkZones(path: string, account: Account, request: ParsedRequest, now:
     if (calendar !== undefined)
       account.calendar.check(`${path}rateLimits[${index}]`, calendar, now);
   }
+}
+
+/** Refuses a request that a limit on tokens cannot count, as a node does. */
+function checkEstimate(account: Account, request: ParsedRequest): void {
+  const { tokens, inputTokens, outputTokens } = request.cost;
+  // A total of 0 implies both parts, and either part implies a total.
+  if (tokens === 0) return;
+  const stated = {
+    units: { field: "cost", count: request.cost.units },
+    tokens: { field: "tokens", count: tokens ?? inputTokens ?? outputTokens },
+    input_tokens: { field: "inputTokens", count: inputTokens },
+    output_tokens: { field: "outputTokens", count: outputTokens },
+  };
+  const limit = account
+    .demandOf(request)
+    .limits.find((it) => stated[it.dimension].count === undefined);
+  if (limit === undefined) return;
+  const { field } = stated[limit.dimension];
+  const rule =
+    `${field} is not set, but the limit of ${limit.count} ${limit.dimension} applies: ` +
+    "state an estimate, or 0 for a call that uses none";
+  const { scope } = account;
+  throw throttleError(rule, { code: "INVALID_ARGUMENT", reason: "BAD_INPUT", field, rule, scope });
 }
 
 function checkCost(account: Account, request: ParsedRequest): void {

@@ -11,20 +11,22 @@ import "./patience.js";
 
 const [node = "", url = "", text = ""] = process.argv.slice(2);
 const ways = JSON.parse(text) as [way: string, connection: AnyConnection][];
+const estimate = { tokens: 5 };
 const ignore = () => undefined;
 
 const WAYS: Record<string, (turnstile: Turnstile, one: AnyConnection) => Promise<unknown>> = {
-  returns: (turnstile, one) => turnstile.throttle(one, ignore),
+  returns: (turnstile, one) => turnstile.throttle(one, ignore, estimate),
   throws: (turnstile, one) =>
-    turnstile.throttle(one, () => Promise.reject(new Error("refused"))).catch(ignore),
-  "gives back": (turnstile, one) => turnstile.throttle(one, (permit) => permit.giveBack()),
+    turnstile.throttle(one, () => Promise.reject(new Error("refused")), estimate).catch(ignore),
+  "gives back": (turnstile, one) =>
+    turnstile.throttle(one, (permit) => permit.giveBack(), estimate),
   "gives back before the start": async (turnstile, one) => {
-    await (await turnstile.acquire(one)).giveBack();
+    await (await turnstile.acquire(one, estimate)).giveBack();
   },
   reconciles: (turnstile, one) =>
-    turnstile.throttle(one, (permit) => void permit.reconcile({ tokens: 1 }), { tokens: 5 }),
+    turnstile.throttle(one, (permit) => void permit.reconcile({ tokens: 1 }), estimate),
   disposes: async (turnstile, one) => {
-    await using permit = await turnstile.acquire(one);
+    await using permit = await turnstile.acquire(one, estimate);
     permit.start();
   },
   "reads a body": async (turnstile, one) =>

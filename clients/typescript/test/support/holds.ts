@@ -11,12 +11,12 @@ export function places(maxConcurrent: number, leaseSeconds = 3600): AnyConnectio
 
 /** Whether no place is free. */
 export async function isFull(throttler: Throttler, one: AnyConnection): Promise<boolean> {
-  return (await throttler.tryThrottle(one, () => 0)) === null;
+  return (await throttler.tryThrottle(one, () => 0, { tokens: 0 })) === null;
 }
 
 /** Waits until a place is free. */
 export async function freed(throttler: Throttler, one: AnyConnection): Promise<void> {
-  await throttler.throttle(one, () => 0, { timeoutSeconds: 60 });
+  await throttler.throttle(one, () => 0, { tokens: 0, timeoutSeconds: 60 });
 }
 
 /** Returns the hold of a permit that must have one. */

@@ -129,7 +129,7 @@ export async function checkUsed(throttler: Throttler, one: ConnectionWithLimit, 
   const { requestCount, dimension } = one.rateLimit;
   const rest = { [dimension === "tokens" ? "tokens" : "cost"]: requestCount - used };
   await throttler.throttle(one, () => 0, { ...rest, timeoutSeconds: 60 });
-  assert.equal(await throttler.tryAcquire(one), null);
+  assert.equal(await throttler.tryAcquire(one, { tokens: 1 }), null);
 }
 
 /** For how many more seconds a connection with room is paused. */

@@ -11,7 +11,8 @@ from google.rpc import error_details_pb2, status_pb2
 
 from .. import errors
 from .._base import time
-from .._check import NANOS, to_nanos
+from .._check import MAX_U32, NANOS, to_nanos
+from .._token_limit import TokenLimit
 from ..connection import MAX_REMEMBERED_LIMITS, Connection, RateLimit, all_limits
 from ..v1 import throttle_pb2 as v1
 from .grpc import UNAVAILABLE, UNKNOWN, ClusterDown, Ended, NodeFailed, NodeFault
@@ -225,13 +226,14 @@ def describe_blocker(blocked_by: v1.Blocker) -> str:
     if not blocked_by.HasField("limit"):
         return f"other requests are served first{where}"
     limit, in_force = blocked_by.limit, blocked_by.count_in_force
-    size = _describe_limit(limit, in_force) + _describe_follow(limit)
+    size = describe_limit(limit, in_force) + _describe_follow(limit)
     if in_force:
         size += f" (stated as {limit.request_count})"
     return f"the limit of {size}{_ORIGINS.get(blocked_by.origin, '')} has no room{where}"
 
 
-def _describe_limit(limit: v1.RateLimit, count_in_force: int = 0) -> str:
+def describe_limit(limit: v1.RateLimit, count_in_force: int = 0) -> str:
+    """Describes the size of a limit."""
     # The kind comes first, because nodes fill in a count and a window for every kind.
     if limit.HasField("max_concurrent"):
         return f"{limit.max_concurrent} concurrent call{'' if limit.max_concurrent == 1 else 's'}"
@@ -304,9 +306,10 @@ def to_error(code: int, message: str, status_details: bytes) -> errors.Turnstile
     info = error_details_pb2.ErrorInfo()
     bad = error_details_pb2.BadRequest()
     retry = error_details_pb2.RetryInfo()
+    limit = v1.RateLimit()
     try:
         for detail in status_pb2.Status.FromString(status_details).details:
-            for known in (info, bad, retry):
+            for known in (info, bad, retry, limit):
                 if detail.Is(known.DESCRIPTOR):
                     detail.Unpack(known)
     except DecodeError:
@@ -319,9 +322,9 @@ def to_error(code: int, message: str, status_details: bytes) -> errors.Turnstile
     field = field.removeprefix("acquire.").removeprefix("try_acquire.")
     match info.reason:
         case "BAD_INPUT":
-            return errors.InvalidInput(field, rule)
+            return _with_limit(errors.InvalidInput(field, rule), limit)
         case "COST_OVER_LIMIT":
-            return errors.CostOverLimit(field, rule)
+            return _with_limit(errors.CostOverLimit(field, rule), limit)
         case "NOT_NOW":
             return errors.NotNow(retry_after, message)
         case "DEADLINE_EXCEEDED":
@@ -344,3 +347,14 @@ def to_error(code: int, message: str, status_details: bytes) -> errors.Turnstile
             return errors.Unavailable(f"{message} ({reason})", retry_after or 1.0)
         case reason:
             return errors.Refused(message, reason or f"gRPC code {code}")
+
+
+def _with_limit(error: errors.InvalidInput, limit: v1.RateLimit) -> errors.InvalidInput:
+    if limit.dimension in _COUNTED:
+        highest = (
+            (limit.follow.up_to or MAX_U32) if limit.HasField("follow") else limit.request_count
+        )
+        dimension = v1.Dimension.Name(limit.dimension).removeprefix("DIMENSION_").lower()
+        reserve = limit.headroom.reserve
+        error._token_limit = TokenLimit(dimension, limit.request_count - reserve, highest - reserve)
+    return error

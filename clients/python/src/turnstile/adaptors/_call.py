@@ -25,6 +25,7 @@ from ..connection import Connection, ConnectionLike
 from ..errors import (
     BoundReached,
     DeadlineExceeded,
+    InvalidInput,
     NestedCall,
     NotNow,
     NotOpen,
@@ -34,7 +35,15 @@ from ..errors import (
 from ..permit import AsyncPermit, BasePermit, Permit, TokenCount, report_start
 from ..throttling import AsyncThrottling, BlockingThrottling
 from ._refusal import read_refusal
-from ._tokens import ACCOUNTINGS, Accounting, Meter, counts_tokens, estimate, uses_tokens
+from ._tokens import (
+    ACCOUNTINGS,
+    Accounting,
+    Meter,
+    accounting_of,
+    estimate,
+    token_limits,
+    uses_tokens,
+)
 
 R = TypeVar("R")
 
@@ -87,6 +96,7 @@ class Outgoing:
     """What an adaptor knows about a request."""
 
     method: str
+    host: str
     path: str
     body: bytes | str | None
     """``None`` if reading it would consume it."""
@@ -136,11 +146,31 @@ class _BaseCall(ABC):
         self._estimate: TokenCount | None = None
         self.meter: Meter | None = None
         """Reads the usage from the response, if the request has an estimate to correct."""
-        if options.tokens is not None and counts_tokens(connection):
-            self._estimate = TokenCount()
-            if uses_tokens(request.method, request.path):
-                self._estimate = estimate(request.path, request.body, options.tokens, connection)
-                self.meter = Meter(self._estimate, options.tokens)
+        self._token_limits = token_limits(connection)
+        if self._token_limits:
+            self._make_estimate()
+
+    def _make_estimate(self) -> None:
+        request = self._request
+        self._estimate = TokenCount()
+        if uses_tokens(request.method, request.path):
+            accounting = self._options.tokens or accounting_of(request.host)
+            self._estimate = estimate(request.path, request.body, accounting, self._token_limits)
+            self.meter = Meter(self._estimate, accounting)
+
+    @contextmanager
+    def _learning_limits(self) -> Iterator[None]:
+        """Suppresses the refusal by a limit on tokens that the connection does not state, such as
+        an operator's. The next acquire has an estimate that fits this limit.
+        """
+        try:
+            yield
+        except InvalidInput as error:
+            limit = error._token_limit
+            if limit is None or limit in self._token_limits:
+                raise
+            self._token_limits.append(limit)
+            self._make_estimate()
 
     @property
     def has_hold(self) -> bool:
@@ -317,14 +347,18 @@ class Call(_BaseCall):
         """Spends a delay in the queue as :meth:`wait` does, but keeps no slot."""
         self._acquire_after(delay, 0).give_back()
 
+    def _acquire(self, grace: float) -> Permit:
+        while True:
+            with self._learning_limits(), self._waiting(grace) as options:
+                return self._client.acquire(self._connection, **options)
+
     def _acquire_after(self, delay: float, passed: float) -> Permit:
         """Returns a permit that was granted after the delay."""
         spent, nap = 0.0, _FIRST_NAP_SECONDS
         while True:
             began, is_due = monotonic(), passed + spent >= delay
             try:
-                with self._waiting(grace=max(delay - spent, 0)) as options:
-                    permit = self._client.acquire(self._connection, **options)
+                permit = self._acquire(grace=max(delay - spent, 0))
             except (NotNow, BoundReached, Unavailable):
                 # These may pass with the delay.
                 if is_due:
@@ -380,9 +414,13 @@ class AsyncCall(_BaseCall):
     async def wait(self) -> None:
         """Same as :meth:`Call.wait`."""
         self._end_unanswered()
-        with self._waiting() as options:
-            self._begin(await self._client.acquire(self._connection, **options))
+        self._begin(await self._acquire())
         self._guard.follow(self._lease)
+
+    async def _acquire(self) -> AsyncPermit:
+        while True:
+            with self._learning_limits(), self._waiting() as options:
+                return await self._client.acquire(self._connection, **options)
 
     async def pause_if_refused(self, status: int, headers: Mapping[str, str], body: bytes) -> None:
         """Same as :meth:`Call.pause_if_refused`."""

@@ -53,8 +53,8 @@ class Transport(Proxied, Generic[Request, Response, Inner]):
         :param max_wait: longest acceptable wait, in seconds. A request fails with
             :class:`~turnstile.NotNow` as soon as its wait is known to be longer.
         :param max_pause: longest pause that a refusal or a reading can impose, in seconds.
-        :param tokens: how the platform counts tokens: ``"openai"``, ``"azure"`` or ``"usage"``. By
-            default, each request counts as one token.
+        :param tokens: how the platform counts tokens: ``"openai"``, ``"azure"`` or ``"usage"``.
+            Default: the first two at the hosts of these platforms, and otherwise ``"usage"``.
         :param timeout_ends_wait: whether a pool timeout that the program has set ends the wait,
             with ``PoolTimeout``.
         :param auth: as that of a client, but it applies after the wait, so that a token or a
@@ -75,8 +75,8 @@ class Transport(Proxied, Generic[Request, Response, Inner]):
             return cast("Response", sender.handle_request(request))
         call = Call(self._client, self._options, connection, _outgoing(self._library, request))
         with detached(request) as sent:
-            sent.extensions["trace"] = _Attempts(sent, call).trace
             call.wait()
+            sent.extensions["trace"] = _Attempts(sent, call).trace
             try:
                 response = sender.handle_request(sent)
             except BaseException as error:
@@ -146,8 +146,8 @@ class AsyncTransport(Proxied, Generic[Request, Response, Inner]):
             return cast("Response", await sender.handle_async_request(request))
         call = AsyncCall(self._client, self._options, connection, _outgoing(self._library, request))
         with detached(request) as sent:
-            sent.extensions["trace"] = _Attempts(sent, call).trace_async
             await call.wait()
+            sent.extensions["trace"] = _Attempts(sent, call).trace_async
             try:
                 with call.cancel_on_loss():
                     response = await sender.handle_async_request(sent)
@@ -249,7 +249,7 @@ def _outgoing(library: Any, request: Any) -> Outgoing:
     if timeout is library._config.DEFAULT_TIMEOUT_CONFIG.pool:
         timeout = None
     error = partial(library.PoolTimeout, request=request)
-    return Outgoing(request.method, request.url.path, body, timeout, error)
+    return Outgoing(request.method, request.url.host, request.url.path, body, timeout, error)
 
 
 def _loaded(response: Any, call: Call | AsyncCall) -> bytes:

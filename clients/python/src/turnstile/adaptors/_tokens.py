@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any, Literal
 
 from .._check import MAX_U32
+from .._token_limit import TokenLimit
 from ..connection import Connection, all_limits, highest_count
 from ..permit import TokenCount
 
@@ -18,6 +19,8 @@ as the tokens that it has used.
 
 ACCOUNTINGS: tuple[Accounting, ...] = ("openai", "azure", "usage")
 
+_OPENAI_HOST = re.compile(r"(^|\.)api\.openai\.com$")
+_AZURE_HOST = re.compile(r"\.(openai|cognitiveservices|services\.ai)\.azure\.com$")
 _FREE = re.compile(
     r"/(count_tokens|input_tokens|(de)?tokenize|moderations|batches|cancel|files|chatcmpl[^/]*)/?$"
     r"|/audio/(speech|transcriptions|translations)/?$"
@@ -44,9 +47,22 @@ _MAX_JSON_BYTES = 8 * 1024 * 1024
 """The usage is not read from a longer body or event."""
 
 
-def counts_tokens(connection: Connection) -> bool:
-    """Whether a limit of the connection or of its scopes counts tokens."""
-    return any(limit.dimension != "units" for limit in all_limits(connection))
+def token_limits(connection: Connection) -> list[TokenLimit]:
+    """The limits on tokens that a connection and its scopes state."""
+    limits = []
+    for limit in all_limits(connection):
+        if limit.dimension != "units":
+            reserve = limit.headroom.reserve if limit.headroom else 0
+            counts = limit.request_count - reserve, highest_count(limit) - reserve
+            limits.append(TokenLimit(limit.dimension, *counts))
+    return limits
+
+
+def accounting_of(host: str) -> Accounting:
+    """How the platform at a host counts, unless the program states that."""
+    if _OPENAI_HOST.search(host):
+        return "openai"
+    return "azure" if _AZURE_HOST.search(host) else "usage"
 
 
 def uses_tokens(method: str, path: str) -> bool:
@@ -55,7 +71,7 @@ def uses_tokens(method: str, path: str) -> bool:
 
 
 def estimate(
-    path: str, body: bytes | str | None, accounting: Accounting, connection: Connection
+    path: str, body: bytes | str | None, accounting: Accounting, limits: Sequence[TokenLimit]
 ) -> TokenCount:
     """The tokens that the platform is expected to count, at most as many as fit in each limit."""
     fields = _parse(body or "")
@@ -72,12 +88,10 @@ def estimate(
     total = max(text, output if maximum else 0) if accounting == "openai" else text + output
     counts = {"tokens": total, "input_tokens": text, "output_tokens": output}
     # An estimate is rough, so the platform may accept a request that seems too large.
-    for limit in all_limits(connection):
-        if limit.dimension in counts:
-            # A limit that follows may have no highest count, so a guess takes only the stated one.
-            count = limit.request_count if is_unreadable else highest_count(limit)
-            room = count - (limit.headroom.reserve if limit.headroom else 0)
-            counts[limit.dimension] = min(counts[limit.dimension], room)
+    for limit in limits:
+        # A limit that follows may have no highest count, so a guess takes only the stated one.
+        most = limit.stated if is_unreadable else limit.highest
+        counts[limit.dimension] = min(counts[limit.dimension], most)
     return TokenCount(**{name: min(count, MAX_U32) for name, count in counts.items()})
 
 

@@ -15,6 +15,7 @@ from contextvars import ContextVar
 from copy import copy, deepcopy
 from functools import partial
 from typing import Any
+from urllib.parse import urlsplit
 
 from requests import ConnectTimeout, PreparedRequest, Response
 from requests.adapters import HTTPAdapter
@@ -44,8 +45,8 @@ class ThrottlingAdapter(HTTPAdapter):
     :param max_wait: longest acceptable wait, in seconds. A request fails with
         :class:`~turnstile.NotNow` as soon as its wait is known to be longer.
     :param max_pause: longest pause that a refusal or a reading can impose, in seconds.
-    :param tokens: how the platform counts tokens: ``"openai"``, ``"azure"`` or ``"usage"``. By
-        default, each request counts as one token.
+    :param tokens: how the platform counts tokens: ``"openai"``, ``"azure"`` or ``"usage"``.
+        Default: the first two at the hosts of these platforms, and otherwise ``"usage"``.
     :param timeout_ends_wait: whether the timeout of a request ends its wait, with
         ``ConnectTimeout``. Of a pair of timeouts, the longer one applies.
     :param auth: as that of a session, but it applies after the wait, so that a token or a
@@ -143,7 +144,8 @@ def _outgoing(request: PreparedRequest, timeout: object) -> Outgoing:
     body = (request.body or b"") if isinstance(request.body, (bytes, str, type(None))) else None
     error = partial(ConnectTimeout, request=request)
     path = request.path_url.partition("?")[0]
-    return Outgoing(request.method or "", path, body, _longest(timeout), error)
+    host = urlsplit(request.url or "").hostname or ""
+    return Outgoing(request.method or "", host, path, body, _longest(timeout), error)
 
 
 def _longest(timeout: object) -> float | None:
