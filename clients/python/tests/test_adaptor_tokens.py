@@ -73,6 +73,20 @@ def test_a_shared_response(case):
     assert cost(TokenCount(1000, 100, 1000), "openai").tokens == case["openai"]
 
 
+@pytest.mark.parametrize("is_stream", [False, True])
+def test_an_interaction_of_gemini_counts_tools_as_input_and_thoughts_as_output(is_stream):
+    counts = {"input": 700, "tool_use": 40, "output": 6, "thought": 20}
+    usage = {f"total_{name}_tokens": count for name, count in counts.items()}
+    interaction = {"usage": {**usage, "total_tokens": 766}}
+    last = {"event_type": "interaction.completed", "interaction": interaction}
+    request = {"input": "Go on", "generation_config": {"max_output_tokens": 50}}
+    estimated = estimate("/v1beta/interactions", json.dumps(request), "usage", [])
+    meter = Meter(estimated, "usage")
+    meter.begin(200, "text/event-stream" if is_stream else "application/json")
+    meter.push((f"data: {json.dumps(last)}\n\n" if is_stream else json.dumps(interaction)).encode())
+    assert (estimated.output_tokens, meter.usage()) == (50, TokenCount(766, 740, 26))
+
+
 @pytest.mark.parametrize("body", [None, gzip.compress(b"{}"), "[" * 100_000], ids=type)
 def test_an_unreadable_body_takes_all_that_a_request_may_take(body):
     limit = RateLimit(30_000, 60, "tokens", headroom=Headroom(reserve=100))

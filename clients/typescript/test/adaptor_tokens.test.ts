@@ -110,6 +110,29 @@ test("every shared response costs what it states", () => {
   }
 });
 
+test("an interaction of Gemini counts tools as input and thoughts as output", () => {
+  const usage = {
+    total_input_tokens: 700,
+    total_tool_use_tokens: 40,
+    total_output_tokens: 6,
+    total_thought_tokens: 20,
+    total_tokens: 766,
+  };
+  const last = { event_type: "interaction.completed", interaction: { usage } };
+  const request = { input: "Go on", generation_config: { max_output_tokens: 50 } };
+  const estimated = estimate("/v1beta/interactions", JSON.stringify(request), "usage", []);
+  assert.equal(estimated.outputTokens, 50);
+  for (const [type, body] of [
+    ["application/json", JSON.stringify({ usage })],
+    ["text/event-stream", `data: ${JSON.stringify(last)}\n\n`],
+  ] as const) {
+    const meter = new Meter(estimated, "usage");
+    meter.begin({ status: 200, header: () => type });
+    meter.push(Buffer.from(body));
+    assert.deepEqual(meter.usage(), { tokens: 766, inputTokens: 740, outputTokens: 26 });
+  }
+});
+
 test("an unreadable body takes all that a request may take", () => {
   const one = hourly(30_000, "tokens");
   const rateLimit = { ...one.rateLimit, headroom: { reserve: 100 } };

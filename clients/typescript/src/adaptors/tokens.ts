@@ -154,8 +154,9 @@ export class Meter {
 
   #read(event: Fields | undefined): void {
     if (event === undefined) return;
-    // These wrap the usage: OpenAI's last event, Anthropic's first one, and Groq's last chunk.
-    for (const wrapper of ["", "response", "message", "x_groq"]) {
+    // These wrap the usage: OpenAI's last event, Anthropic's first one, Groq's last chunk, and the
+    // last event of Gemini's interactions.
+    for (const wrapper of ["", "response", "message", "x_groq", "interaction"]) {
       const holder = wrapper === "" ? event : object(event[wrapper]);
       const usage = object(holder?.["usage"]) ?? object(holder?.["usageMetadata"]) ?? {};
       for (const [name, value] of Object.entries(usage)) {
@@ -167,6 +168,8 @@ export class Meter {
     const kind = typeof event["type"] === "string" ? event["type"] : "";
     const isStream = this.#format === "events";
     this.#isFinished ||= kind === "error";
+    const step = typeof event["event_type"] === "string" ? event["event_type"] : "";
+    this.#isFinished ||= step.startsWith("interaction.complete");
     // OpenAI's events `….done` repeat what its deltas contained.
     if (/(\.done|audio\.delta)$/.test(kind) || !(isStream || "choices" in event)) return;
     for (const [name, value] of leaves(event)) {
@@ -181,15 +184,23 @@ export class Meter {
 
 /** The input without what was read from a cache, what was read from it, and the output. */
 function reported(usage: Fields) {
-  let text = count(usage, "prompt_tokens", "input_tokens", "promptTokenCount");
-  let output = count(usage, "completion_tokens", "output_tokens");
+  let text = count(
+    usage,
+    "prompt_tokens",
+    "input_tokens",
+    "promptTokenCount",
+    "total_input_tokens",
+  );
+  let output = count(usage, "completion_tokens", "output_tokens", "total_output_tokens");
+  // Gemini's interactions report their reasoning apart from their output.
+  if (output !== undefined) output += count(usage, "total_thought_tokens") ?? 0;
   const total = count(usage, "total_tokens", "totalTokenCount");
   const details = object(usage["prompt_tokens_details"]) ?? object(usage["input_tokens_details"]);
   // OpenAI's input includes the cache, and Anthropic's does not.
   const included = count(details, "cached_tokens") ?? 0;
   if (total !== undefined) text ??= Math.max(total - (output ?? 0), 0);
   if (text !== undefined) {
-    text += count(usage, "toolUsePromptTokenCount") ?? 0;
+    text += count(usage, "toolUsePromptTokenCount", "total_tool_use_tokens") ?? 0;
     if (total !== undefined) output ??= Math.max(total - text, 0);
     text = Math.max(text - included, 0) + (count(usage, "cache_creation_input_tokens") ?? 0);
   }
@@ -223,7 +234,10 @@ function stringBytes(name: string, value: string, holder: Fields): number {
 
 /** The stated maximum output of one answer or else 0, and the number of answers. */
 function outputs(fields: Fields): { maximum: number; answers: number } {
-  const settings = { ...fields, ...object(fields["generationConfig"]) };
+  const settings = {
+    ...fields,
+    ...object(fields["generationConfig"] ?? fields["generation_config"]),
+  };
   const names = ["max_completion_tokens", "max_output_tokens", "max_tokens", "maxOutputTokens"];
   const prompts = [fields["prompt"]].flat().filter((one) => typeof one !== "number").length;
   const answers = count(settings, "best_of", "n", "candidateCount") ?? 1;

@@ -157,8 +157,9 @@ class Meter:
         return TokenCount(*(min(count, MAX_U32) for count in counts))
 
     def _read(self, event: dict[str, Any]) -> None:
-        # These wrap the usage: OpenAI's last event, Anthropic's first one, and Groq's last chunk.
-        for wrapper in ("", "response", "message", "x_groq"):
+        # These wrap the usage: OpenAI's last event, Anthropic's first one, Groq's last chunk, and
+        # the last event of Gemini's interactions.
+        for wrapper in ("", "response", "message", "x_groq", "interaction"):
             holder = _object(event, wrapper) if wrapper else event
             usage = _object(holder, "usage") or _object(holder, "usageMetadata")
             self._usage |= {name: value for name, value in usage.items() if value is not None}
@@ -167,6 +168,7 @@ class Meter:
                 self._usage.pop("output_tokens", None)
         kind = str(event.get("type"))
         self._is_finished |= kind == "error"
+        self._is_finished |= str(event.get("event_type")).startswith("interaction.complete")
         # OpenAI's events `….done` repeat what its deltas contained.
         if kind.endswith((".done", "audio.delta")) or not (self._is_stream or "choices" in event):
             return
@@ -180,8 +182,11 @@ class Meter:
 
 def _reported(usage: dict[str, Any]) -> tuple[int | None, int, int | None]:
     """The input without what was read from a cache, what was read from it, and the output."""
-    text = _count(usage, "prompt_tokens", "input_tokens", "promptTokenCount")
-    output = _count(usage, "completion_tokens", "output_tokens")
+    text = _count(usage, "prompt_tokens", "input_tokens", "promptTokenCount", "total_input_tokens")
+    output = _count(usage, "completion_tokens", "output_tokens", "total_output_tokens")
+    if output is not None:
+        # Gemini's interactions report their reasoning apart from their output.
+        output += _count(usage, "total_thought_tokens") or 0
     total = _count(usage, "total_tokens", "totalTokenCount")
     details = _object(usage, "prompt_tokens_details") or _object(usage, "input_tokens_details")
     # OpenAI's input includes the cache, and Anthropic's does not.
@@ -189,7 +194,7 @@ def _reported(usage: dict[str, Any]) -> tuple[int | None, int, int | None]:
     if text is None and total is not None:
         text = max(total - (output or 0), 0)
     if text is not None:
-        text += _count(usage, "toolUsePromptTokenCount") or 0
+        text += _count(usage, "toolUsePromptTokenCount", "total_tool_use_tokens") or 0
         if output is None and total is not None:
             output = max(total - text, 0)
         text = max(text - included, 0) + (_count(usage, "cache_creation_input_tokens") or 0)
@@ -229,7 +234,7 @@ def _string_bytes(name: str, value: str, holder: dict[str, Any]) -> int:
 
 def _outputs(fields: dict[str, Any]) -> tuple[int | None, int]:
     """The stated maximum output of one answer, and the number of answers."""
-    settings = fields | _object(fields, "generationConfig")
+    settings = fields | _object(fields, "generationConfig") | _object(fields, "generation_config")
     names = ("max_completion_tokens", "max_output_tokens", "max_tokens", "maxOutputTokens")
     prompt = fields.get("prompt")
     prompts = sum(not isinstance(one, int) for one in prompt) if isinstance(prompt, list) else 1
