@@ -29,7 +29,7 @@ def say(text: object) -> None:
 
 def start() -> None:
     global client
-    client = Turnstile.embedded(log="error")
+    client = Turnstile.embedded(memory=True, log="error")
 
 
 def call() -> None:

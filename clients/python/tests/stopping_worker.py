@@ -15,7 +15,7 @@ from turnstile import Connection, RateLimit, Turnstile
 
 
 def start() -> Turnstile:
-    return Turnstile.embedded(log="error")
+    return Turnstile.embedded(memory=True, log="error")
 
 
 def kill_node(client: Turnstile) -> None:

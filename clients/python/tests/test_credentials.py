@@ -53,7 +53,7 @@ def test_an_embedded_node_may_have_tls(
 ) -> None:
     monkeypatch.setenv("TURNSTILE_BIN", BINARY)
     cert, key = tmp_path / "cert", tmp_path / "key"
-    with Turnstile.embedded(tls_cert=cert, tls_key=key, log="error") as turnstile:
+    with Turnstile.embedded(memory=True, tls_cert=cert, tls_key=key, log="error") as turnstile:
         assert turnstile.throttle(CONNECTION, lambda: "called", timeout=PATIENCE) == "called"
 
 

@@ -47,7 +47,7 @@ def test_a_default_client_that_was_made_before_uses_the_embedded_node() -> None:
     async def later() -> str:
         return "ran"
 
-    with Turnstile.embedded(log="error") as embedded:
+    with Turnstile.embedded(memory=True, log="error") as embedded:
         early.acquire(Connection("function", "kept", rate_limit=HOURLY), timeout=PATIENCE).done()
         early.penalize(Connection("function", "paused", rate_limit=HOURLY), 60)
         assert (job("plain")(), asyncio.run(later())) == ("ran", "ran")
@@ -56,7 +56,7 @@ def test_a_default_client_that_was_made_before_uses_the_embedded_node() -> None:
             assert is_used(copy, "plain")
         with installed():
             assert job("plain")() == "ran"
-        with Turnstile.embedded(log="error"):
+        with Turnstile.embedded(memory=True, log="error"):
             assert job("plain")() is None, "a second node does not replace the first"
         assert job("after the fake")() == "ran"
     assert job("closed")() is None
@@ -66,7 +66,7 @@ def test_nodes_in_the_environment_go_before_the_embedded_node(
     shared_node: NodeProcess, client: Turnstile, name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("TURNSTILE_NODES", shared_node.address)
-    with Turnstile.embedded(log="error") as embedded:
+    with Turnstile.embedded(memory=True, log="error") as embedded:
         assert job(name)() == "ran"
         assert (is_used(client, name), is_used(embedded, name)) == (True, False)
 
@@ -77,21 +77,21 @@ def test_the_default_address_is_used_while_there_is_no_embedded_node(
     with NodeProcess(["--memory"]) as node:
         monkeypatch.setattr("turnstile._process.DEFAULT_NODE", node.address)
         assert job("job")() == "ran"
-        with Turnstile.embedded(log="error"):
+        with Turnstile.embedded(memory=True, log="error"):
             assert job("job")() == "ran"
         assert job("job")() is None
 
 
 @pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
 def test_a_forked_process_uses_the_inherited_node_until_it_has_its_own() -> None:
-    with Turnstile.embedded(log="error") as embedded:
+    with Turnstile.embedded(memory=True, log="error") as embedded:
         assert job("parent")() == "ran"
         child = os.fork()
         if child == 0:
             results = []
             try:
                 results += [job("parent")(), job("child")()]
-                with Turnstile.embedded(log="error"):
+                with Turnstile.embedded(memory=True, log="error"):
                     results.append(job("parent")())
             finally:
                 os._exit(0 if results == [None, "ran", "ran"] else 1)

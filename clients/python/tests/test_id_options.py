@@ -78,7 +78,7 @@ def test_with_uuid_ids_a_request_id_is_a_uuid(
     monkeypatch.setenv("TURNSTILE_BIN", BINARY)
     create: Any = {
         "node": partial(Turnstile, client.nodes),
-        "embedded": partial(Turnstile.embedded, log="error"),
+        "embedded": partial(Turnstile.embedded, memory=True, log="error"),
         "fake": lambda **options: nullcontext(FakeTurnstile(**options)),
     }[kind]
     chosen = uuid.uuid4()

@@ -132,7 +132,7 @@ def patch(moment):
 patch("before the import")
 from turnstile import AllocationClient, Connection, RateLimit, Turnstile
 patch("before the clients")
-client = Turnstile.embedded(log="error") if sys.argv[2:] else Turnstile()
+client = Turnstile.embedded(memory=True, log="error") if sys.argv[2:] else Turnstile()
 connection = Connection("test", "gevent", rate_limit=RateLimit(5, 0.2))
 patch("before the first call")
 api = AllocationClient(os.environ["CLIENT_ID"]).resource("api")

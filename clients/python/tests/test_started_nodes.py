@@ -8,7 +8,6 @@ import signal
 import subprocess
 import sys
 import threading
-import time
 from collections.abc import Iterator
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -104,8 +103,6 @@ def test_requests_that_wait_survive_the_shared_node(runtime: Path) -> None:
         calls = connection(2, 1)
         for _ in range(2):
             client.throttle(calls, lambda: None)
-        # Only the node that is killed knows this pause, which follows its first checkpoint.
-        wait_until(lambda: any(runtime.rglob("*.checkpoint")))
         client.penalize(calls, 3600)
         served: list[int] = []
         waiting = [
@@ -115,13 +112,15 @@ def test_requests_that_wait_survive_the_shared_node(runtime: Path) -> None:
         for thread in waiting:
             thread.start()
         wait_until(lambda: len(client._handle.sessions.first._protocol.pending_acquires) == 4)
-        began = time.monotonic()
         kill(int(running_node(runtime)["pid"]))
+        # The next node has the pause of the killed one.
+        resume = [BINARY, "resume", "--node=local", f"{calls.platform}/{calls.connection}"]
+        running_node(runtime)
+        assert served == []
+        subprocess.run(resume, check=True, timeout=PATIENCE)
         for thread in waiting:
             thread.join(PATIENCE)
         assert len(served) == 4
-        # The new node does not know the calls of the former one, so it waits for their window.
-        assert time.monotonic() - began >= 2
 
 
 def test_the_variable_for_nodes_can_name_the_shared_node(
@@ -172,7 +171,7 @@ def test_an_embedded_node_joins_its_peers_and_ends_with_its_client(
 
 def test_an_embedded_node_that_was_killed_starts_again(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("TURNSTILE_BIN", BINARY)
-    with Turnstile.embedded(log="error") as client:
+    with Turnstile.embedded(memory=True, log="error") as client:
         assert client.throttle(connection(1, 0.1), lambda: 1) == 1
         node = client._handle._own_node
         assert node is not None

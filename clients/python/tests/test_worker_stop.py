@@ -27,7 +27,7 @@ from celery.signals import worker_ready
 
 import turnstile.celery
 
-turnstile.Turnstile.embedded(log="error")
+turnstile.Turnstile.embedded(memory=True, log="error")
 app = Celery(broker="memory://")
 
 

@@ -141,8 +141,9 @@ export class Turnstile extends Throttler {
   /**
    * Starts a node that belongs to this process, and creates its client. The node joins the cluster
    * of `peers`, such as `"dns:workers:7978"` or `"kubernetes:turnstile-peers"`. Other settings come
-   * from the environment, such as `TURNSTILE_TLS_CERT`. The log is in memory, unless `data` is set,
-   * and the port for peers is 7978.
+   * from the environment, such as `TURNSTILE_TLS_CERT`. The port for peers is 7978. Unless
+   * `data` or `memory` is set, the log is in memory with peers, and otherwise in the home directory,
+   * for one program at a time.
    *
    * When the client is closed or the process ends, the node hands over its connections. The process
    * waits for that, also if it gets SIGTERM and has no listener. Until then, the plain functions
@@ -174,6 +175,7 @@ export class Turnstile extends Throttler {
       flags: [
         ...Object.entries(flags).map(([name, value]) => `--${kebabCase(name)}=${String(value)}`),
         ...(wait ? [] : ["--announce-early"]),
+        ...(hasDefaultData(settings) ? ["--default-data"] : []),
       ],
       env: process.env,
       logs: true,
@@ -189,8 +191,7 @@ export class Turnstile extends Throttler {
       await node.close();
       throw error;
     }
-    if (!["peers", "peerListen", "config"].some((name) => hasSetting(settings, name)))
-      options.log.warn("TURNSTILE_NO_PEERS", NO_PEERS);
+    if (isAlone(settings)) options.log.warn("TURNSTILE_NO_PEERS", NO_PEERS);
     const turnstile = new Turnstile({ nodes: [node.name], logger, maxWaiting });
     turnstile.#ownNode = node;
     addEmbedded(turnstile);
@@ -359,10 +360,19 @@ export class Turnstile extends Throttler {
 function defaults(settings: NodeSettings): NodeSettings {
   const isSet = (name: string) => hasSetting(settings, name);
   return {
-    ...(isSet("data") ? {} : { memory: true }),
+    ...(isSet("data") || isAlone(settings) ? {} : { memory: true }),
     ...(isSet("listen") ? {} : { listen: "127.0.0.1:0" }),
     ...(isSet("peers") && !isSet("peerListen") ? { peerListen: "0.0.0.0:7978" } : {}),
   };
+}
+
+function isAlone(settings: NodeSettings): boolean {
+  return !["peers", "peerListen", "config"].some((name) => hasSetting(settings, name));
+}
+
+/** No peer has a copy of such a node's log, so the log must outlive the node. */
+function hasDefaultData(settings: NodeSettings): boolean {
+  return isAlone(settings) && !hasSetting(settings, "data") && !hasSetting(settings, "memory");
 }
 
 function hasSetting(settings: NodeSettings, name: string): boolean {

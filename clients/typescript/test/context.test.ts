@@ -174,7 +174,7 @@ describe("no context is kept alive by", () => {
     await checkCollected(async () => {
       const node = await startLocalNode({ binary: TURNSTILE, timeoutSeconds: 60 });
       started.push(() => node.close());
-      const embedded = await Turnstile.embedded({ log: "error" });
+      const embedded = await Turnstile.embedded({ memory: true, log: "error" });
       started.push(() => embedded.close());
     });
   });

@@ -130,6 +130,6 @@ test("the error for a file that cannot be used has the cause, and no content", a
 test("the client of an embedded node with TLS reports a file that it cannot use", async (t) => {
   const { cert, key } = await certify(await folder(t));
   setVariables(t, { TURNSTILE_TLS_CA: key });
-  const started = Turnstile.embedded({ tlsCa: cert, tlsCert: cert, tlsKey: key });
+  const started = Turnstile.embedded({ memory: true, tlsCa: cert, tlsCert: cert, tlsKey: key });
   await assert.rejects(started, /credentials.tlsCa is .*no start line/);
 });

@@ -18,7 +18,7 @@ beforeEach(async () => {
 
 async function embedded(t: TestContext): Promise<Turnstile> {
   setVariables(t, { TURNSTILE_BIN: TURNSTILE });
-  const turnstile = await Turnstile.embedded({ log: "error" });
+  const turnstile = await Turnstile.embedded({ memory: true, log: "error" });
   t.after(() => turnstile.close());
   return turnstile;
 }
@@ -47,7 +47,7 @@ test("a shared client that was made before uses the embedded node", async (t) =>
 
 test("the plain functions use the options of the embedded node's client", async (t) => {
   setVariables(t, { TURNSTILE_BIN: TURNSTILE });
-  await using node = await Turnstile.embedded({ log: "error" }, { maxWaiting: 2 });
+  await using node = await Turnstile.embedded({ memory: true, log: "error" }, { maxWaiting: 2 });
   const one = connection(1, 3600);
   const permit = await node.acquire(one);
   const own = node.throttle(one, called);

@@ -43,7 +43,7 @@ test("the node that all programs of a user share", async (t) => {
     const hourly = connection(1, 3600);
     await first.acquire(hourly);
     assert.equal(await second.tryAcquire(hourly), null);
-    // Requests that wait survive the node. A new one starts, and holds back one window.
+    // Requests that wait survive the node. A new one starts, with the charges so far.
     const waiting = [first, second].map((client) => client.throttle(one, () => performance.now()));
     await kill();
     const [early = 0, late = 0] = (await Promise.all(waiting)).sort((a, b) => a - b);

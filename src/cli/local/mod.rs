@@ -27,7 +27,7 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process};
 
 use self::directories::Directories;
-pub(super) use self::embedded::{EmbeddedRecord, running_nodes};
+pub(super) use self::embedded::{EmbeddedRecord, embedded_data, running_nodes};
 pub(super) use self::record::HeldRecord;
 use self::sockets::Sockets;
 use super::node::Ready;

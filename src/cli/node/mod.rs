@@ -29,7 +29,7 @@ use turnstile_server::assembly::{Server, ServerError, Settings};
 use self::metrics::Recorder;
 use self::shared_socket::{SharedSocket, SharedSocketArgs};
 use self::traces::{Traces, TracesError};
-use super::local::EmbeddedRecord;
+use super::local::{EmbeddedRecord, LocalError, embedded_data};
 use super::setting_flags::{self, SettingsArgs};
 use super::shutdown;
 use crate::node::StopReason;
@@ -55,6 +55,9 @@ pub(crate) struct NodeArgs {
     /// Print the address as soon as the node listens, without its id, in place of the ready line
     #[arg(long, help_heading = settings::TESTING)]
     announce_early: bool,
+    /// Keep the log in the user's directory for an embedded node without peers
+    #[arg(long, hide = true)]
+    default_data: bool,
     #[command(flatten)]
     shared_socket: SharedSocketArgs,
 }
@@ -108,6 +111,17 @@ pub(crate) enum NodeError {
     },
     #[error(transparent)]
     Start(#[from] ServerError),
+    #[error("cannot keep the log on disk; set data to a directory, or memory to true")]
+    DefaultData {
+        #[source]
+        source: LocalError,
+    },
+    #[error(
+        "another program of this user has an embedded node without peers, and each would grant the \
+         whole limit; use Turnstile.local() in both to share the limits, or give each its own data \
+         directory"
+    )]
+    SecondLoneNode,
     #[error("cannot create the socket for programs of this user")]
     SharedSocket {
         #[source]
@@ -158,7 +172,17 @@ impl Ready {
 /// # Errors
 /// See [`NodeError`].
 pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
-    let NodeArgs { settings: flags, until_input_ends, announce_early, shared_socket } = args;
+    let NodeArgs {
+        settings: mut flags,
+        until_input_ends,
+        announce_early,
+        default_data,
+        shared_socket,
+    } = args;
+    if default_data {
+        let directory = embedded_data().map_err(|source| NodeError::DefaultData { source })?;
+        flags.0.set_data(directory.to_string_lossy().into_owned());
+    }
     if shared_socket.is_shared() {
         descriptors::close_inherited();
     }
@@ -166,6 +190,9 @@ pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
         Settings::load(flags.0).map_err(|problems| NodeError::Settings { problems })?;
     if shared_socket.is_shared() {
         settings.share_with_own_user();
+    }
+    if default_data {
+        settings.count_downtime();
     }
     if announce_early {
         settings.announce_early(print_address);
@@ -186,7 +213,12 @@ pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
         start_and_serve(settings, until_input_ends, (!announce_early).then_some(&shared_socket));
     runtime.block_on(async {
         tokio::select! {
-            ended = serving => ended,
+            ended = serving => match ended {
+                Err(NodeError::Start(error)) if default_data && restart::is_locked(&error) => {
+                    Err(NodeError::SecondLoneNode)
+                }
+                ended => ended,
+            },
             never = recorder.upkeep() => match never {},
         }
     })

@@ -92,6 +92,12 @@ impl Settings {
     #[doc(hidden)]
     pub const fn share_with_own_user(&mut self) {
         self.is_for_own_user = true;
+        self.count_downtime();
+    }
+
+    /// For a node without peers that runs only now and then. Its limits refill while it is down.
+    #[doc(hidden)]
+    pub const fn count_downtime(&mut self) {
         self.values.node.counts_downtime = true;
     }
 }

@@ -42,6 +42,11 @@ impl Overrides {
         }
     }
 
+    /// Sets the directory of the log.
+    pub fn set_data(&mut self, directory: String) {
+        self.texts.insert(DATA.key.name.to_owned(), directory);
+    }
+
     /// The flags for the CA, the certificate and its key.
     pub fn tls_files(&self) -> [Option<PathBuf>; 3] {
         [TLS_CA, TLS_CERT, TLS_KEY].map(|file| {

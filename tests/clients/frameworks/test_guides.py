@@ -178,7 +178,8 @@ def test_a_client_spends_its_share(examples, project, node):
     examples.run("allocations", ("127.0.0.1:7878", node.address))
 
 
-def test_the_logger_gets_a_warning(examples):
+def test_the_logger_gets_a_warning(examples, project):
+    project.variables["HOME"] = str(project.folder)
     assert "limiter: the embedded node has no peers" in examples.run("logging")
 
 

@@ -93,7 +93,7 @@ def test_a_worker_starts_while_the_node_of_its_previous_run_ends(project):
 
 
 def test_gunicorn_workers_warn_that_they_share_no_limits(project):
-    app = "import turnstile\nturnstile.Turnstile.embedded(log='error')\napplication = print\n"
+    app = "import turnstile\nturnstile.Turnstile.embedded(memory=True)\napplication = print\n"
     (project.folder / "site_app.py").write_text(app)
     project.variables["HOME"] = str(project.folder)
     command = [sys.executable, "-m", "gunicorn", "--workers=3", "--bind=127.0.0.1:0", "site_app"]

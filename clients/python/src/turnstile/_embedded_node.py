@@ -33,7 +33,12 @@ class EmbeddedNode(OwnNode):
     """
 
     def __init__(
-        self, settings: Mapping[str, object], log: ClientLog, *, waits: bool = True
+        self,
+        settings: Mapping[str, object],
+        log: ClientLog,
+        *,
+        waits: bool = True,
+        has_default_data: bool = False,
     ) -> None:
         """Raises ``FileNotFoundError`` if there is no program."""
         self._listen = str(settings.get("listen", variable("TURNSTILE_LISTEN"))).strip()
@@ -44,7 +49,8 @@ class EmbeddedNode(OwnNode):
         if self._chooses_port:
             settings = {name: value for name, value in settings.items() if name != "listen"}
         early = [] if waits else ["--announce-early"]
-        super().__init__([*settings_as_flags(settings), *early], os.environ)
+        storage = ["--default-data"] if has_default_data else []
+        super().__init__([*settings_as_flags(settings), *early, *storage], os.environ)
         self._without_port = self._command
 
     def _start(self) -> None:

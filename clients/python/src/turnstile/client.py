@@ -85,7 +85,7 @@ class Turnstile(BlockingThrottling):
         first program starts it. It ends when no program has used it for 10 minutes, and no call
         counts against a limit any more.
 
-        Its log is in the home directory. ``data`` is another directory, which has a node of its own.
+        Its log is in the home directory. ``data`` is another directory, with a node of its own.
 
         Raises ``FileNotFoundError`` if the ``turnstile`` program is missing.
         """
@@ -114,11 +114,13 @@ class Turnstile(BlockingThrottling):
 
         The node joins the cluster of ``peers``, such as ``"dns:workers:7978"`` or
         ``"kubernetes:turnstile-peers"``. ``settings`` are those of ``turnstile node``, such as
-        ``expect=3``. Others come from the environment, such as ``TURNSTILE_TLS_CERT``. The log is
-        in memory, unless ``data`` is set, and the port for peers is 7978. When the client is closed
-        or the process ends, the node hands over its connections. The process waits for that, also
-        if it gets SIGTERM and has no handler. Without peers, the logger gets a warning that other
-        workers do not share the limits.
+        ``expect=3``. Others come from the environment, such as ``TURNSTILE_TLS_CERT``. The port for
+        peers is 7978. When the client is closed or the process ends, the node hands over its
+        connections. The process waits for that, also if it gets SIGTERM and has no handler.
+
+        Unless ``data`` or ``memory`` is set, the log is in memory with peers, and otherwise in the
+        home directory, for one program at a time. Without peers, the logger gets a warning that
+        other workers do not share the limits.
 
         Until then, :func:`~turnstile.throttle` and :func:`~turnstile.default_client` use this node,
         also in forked processes, unless ``TURNSTILE_NODES`` is set.
@@ -138,20 +140,22 @@ class Turnstile(BlockingThrottling):
         def is_set(name: str) -> bool:
             return name in settings or variable(f"TURNSTILE_{name.upper()}") is not None
 
-        if not is_set("data"):
+        is_alone = not any(map(is_set, ("peers", "peer_listen", "config")))
+        has_default_data = is_alone and not (is_set("data") or is_set("memory"))
+        if not (is_set("data") or is_alone):
             settings["memory"] = True
         if not is_set("listen"):
             settings["listen"] = "127.0.0.1:0"
         if is_set("peers") and not is_set("peer_listen"):
             settings["peer_listen"] = "0.0.0.0:7978"
         log = ClientLog(logger)
-        node = EmbeddedNode(settings, log, waits=wait)
+        node = EmbeddedNode(settings, log, waits=wait, has_default_data=has_default_data)
         try:
             node.address()
         except BaseException:
             node.stop()
             raise
-        if not any(map(is_set, ("peers", "peer_listen", "config"))):
+        if is_alone:
             log.warn("no peers", NO_PEERS)
         handle = SessionHandle(
             [node.name], logger=logger, own_node=node, ids=ids, max_waiting=max_waiting

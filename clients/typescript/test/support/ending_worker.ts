@@ -17,7 +17,7 @@ let node: ChildProcess | undefined;
 subscribe("child_process", (message) => (node = (message as { process: ChildProcess }).process));
 
 const say = (text: string) => writeSync(1, `${text}\n`);
-const start = () => Turnstile.embedded({ log: "error" });
+const start = () => Turnstile.embedded({ memory: true, log: "error" });
 const terminate = () => process.kill(process.pid, "SIGTERM");
 
 async function call(client: Turnstile): Promise<void> {

@@ -13,7 +13,7 @@ import { Turnstile } from "../../src/index.js";
 let node: ChildProcess | undefined;
 subscribe("child_process", (message) => (node = (message as { process: ChildProcess }).process));
 
-const start = () => Turnstile.embedded({ log: "error" });
+const start = () => Turnstile.embedded({ memory: true, log: "error" });
 const terminate = () => process.kill(process.pid, "SIGTERM");
 
 const cases: Record<string, () => Promise<Turnstile>> = {

@@ -3,7 +3,7 @@ const { Turnstile } = require("@turnstile/client");
 
 const signalExit = require(process.argv[2]);
 (signalExit.onExit ?? signalExit)(() => console.log("cleaned up"));
-Turnstile.embedded().then(() => {
+Turnstile.embedded({ memory: true }).then(() => {
   setInterval(() => undefined, 1000);
   console.log("started");
 });

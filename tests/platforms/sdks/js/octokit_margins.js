@@ -38,7 +38,7 @@ await once(platform, "listening");
 // A retry would be a call without a slot.
 const baseUrl = `http://127.0.0.1:${platform.address().port}`;
 const octokit = new Octokit({ baseUrl, auth: "a", retry: { enabled: false } });
-const turnstile = await Turnstile.embedded({ log: "error" });
+const turnstile = await Turnstile.embedded({ memory: true, log: "error" });
 const github = { platform: "github", connection: "acme", rateLimit: LIMIT };
 
 /** @param {number} number */
