@@ -4,6 +4,7 @@ import { test } from "node:test";
 
 import type { PayloadCodec } from "@temporalio/common";
 
+import type { ActivityContext } from "../src/temporal/heartbeats.js";
 import { withTurnstile } from "../src/temporal/index.js";
 import sdk from "../src/temporal/sdk.cjs";
 
@@ -24,6 +25,6 @@ test("if the hook is gone, a worker with a codec is refused with the remedy", (t
 
 test("an activity whose context cannot be changed does not run", () => {
   const [intercept] = withTurnstile(plain).interceptors?.activity ?? [];
-  const context = Object.freeze({ info: {} }) as never;
+  const context = Object.freeze({ info: {} }) as ActivityContext;
   assert.throws(() => intercept?.(context), /upgrade @turnstile\/client/);
 });
