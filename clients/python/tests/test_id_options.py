@@ -28,7 +28,7 @@ from turnstile.testing import FakeTurnstile
 
 @pytest.fixture
 def model(name: str) -> Connection:
-    return Connection("test", name, rate_limit=RateLimit(1000, 3600, "tokens"))
+    return Connection("test", name, rate_limit=RateLimit(1000, 3600))
 
 
 def test_a_uuid_is_the_same_request_id_as_its_text(

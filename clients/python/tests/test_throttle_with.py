@@ -36,8 +36,8 @@ def test_an_observation_raises_the_count(either, name):
 
 def test_an_error_of_the_function_ends_its_hold(either, name):
     with pytest.raises(ZeroDivisionError):
-        either.throttle_with(model(name), lambda permit: 1 / 0)
-    assert either.throttle_with(model(name), lambda permit: "next", timeout=10) == "next"
+        either.throttle_with(model(name), lambda permit: 1 / 0, tokens=0)
+    assert either.throttle_with(model(name), lambda _: "next", tokens=0, timeout=10) == "next"
 
 
 def test_a_generator_starts_in_its_slot_and_can_report_at_its_end(either, name):
