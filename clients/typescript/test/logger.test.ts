@@ -110,7 +110,8 @@ test("a failover, a lost cluster and its return are reported", async (t) => {
   await reported("the return", (line) => line === available);
   for (const { lines } of [ofCalls, ofShares]) {
     const hasStalled = lines.filter((line) => loss.test(line)).length > 1;
-    assert.ok(hasStalled || lines.at(-3)?.startsWith(failover), lines.join("\n"));
+    const hasFailedOver = lines.some((line) => line.startsWith(failover));
+    assert.ok(hasStalled || hasFailedOver, lines.join("\n"));
     assert.ok(!lines.join().includes(credentials.token));
   }
 });

@@ -7,18 +7,14 @@ import { parseRequest } from "../src/arguments/request.js";
 import { parseAddresses } from "../src/session/node_list.js";
 import { setVariables } from "./support/processes.js";
 
-test("a property that resembles niceness is warned of once, and others are allowed", (t) => {
-  const warn = t.mock.method(process, "emitWarning", () => undefined);
+test("a property that resembles niceness is refused, and others are allowed", () => {
   const rateLimit = { requestCount: 1, windowSeconds: 1 };
   const parse = (more: object) =>
     parseRequest({ platform: "p", connection: "c", rateLimit, ...more });
   parse({ owner: "a", business: 1, licenses: 2 });
   parse({ niceness: 3, priority: "high" });
-  assert.equal(warn.mock.callCount(), 0);
-  const names = ["nicenes", "Niceness", "nicness", "nicenses", "priority"];
-  for (const name of [...names, ...names]) assert.equal(parse({ [name]: 10 }).niceness, 0);
-  const named = warn.mock.calls.map((call) => /"(\w+)"/.exec(String(call.arguments[0]))?.[1]);
-  assert.deepEqual(named, names);
+  for (const name of ["nicenes", "Niceness", "nicness", "nicenses", "priority"])
+    assert.throws(() => parse({ [name]: 10 }), new RegExp(`connection.${name} .* to niceness`));
 });
 
 test("an empty variable is not set, and an address may end in a slash", async (t) => {
