@@ -64,5 +64,5 @@ def test_an_adaptor_that_reconciles_tokens_reports_its_duration(
     usage = {"usage": {"prompt_tokens": 1, "completion_tokens": 1, "total_tokens": 2}}
     platform = httpx.MockTransport(lambda _: httpx.Response(200, json=usage))
     request = httpx.Request("POST", "http://127.0.0.1/v1/chat/completions", json={"max_tokens": 9})
-    ThrottlingTransport(client, connection, platform, tokens="usage").handle_request(request)
-    assert client.throttle(connection, lambda: "next", timeout=30) == "next"
+    ThrottlingTransport(client, connection, platform).handle_request(request)
+    assert client.throttle(connection, lambda: "next", tokens=1, timeout=30) == "next"

@@ -312,7 +312,7 @@ def test_reconciles_of_a_lost_session_are_sent_in_the_next_one(
             thread.join(PATIENCE)
         # Each reconcile counts once, even if it was sent twice.
         client.acquire(model, tokens=700, timeout=PATIENCE).done()
-        assert client.try_acquire(model) is None
+        assert client.try_acquire(model, tokens=1) is None
         assert refunds == [1] * 300
 
 
