@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from harness import PATIENCE
 
-from turnstile import Connection, NestedCall, RateLimit, WrongType, current_hold, throttle, wrap
+from turnstile import Connection, NestedCall, RateLimit, current_hold, throttle, wrap
 from turnstile.testing import FakeTurnstile
 
 from .test_holds import check_free, places
@@ -211,21 +211,18 @@ def test_a_blocking_wait_for_the_places_of_its_own_loop_fails(either, name):
 
 
 @each_form
-def test_the_blocking_client_refuses_them_in_a_loop(name, form):
+def test_the_blocking_client_returns_a_wrapper_in_a_loop(name, form):
     fake, sent = FakeTurnstile(), []
 
     async def send():
         sent.append(True)
 
     async def main():
-        with pytest.raises(WrongType, match=r"await client\.aio\.throttle"):
-            fake.throttle(places(name), form(send))
-        with pytest.raises(WrongType, match=r"await client\.aio\.throttle"):
-            fake.throttle_with(places(name), lambda _: form(send)())
-        await asyncio.sleep(0)
+        await result_of(lambda: fake.throttle(places(name), form(send)))
+        await result_of(lambda: fake.throttle_with(places(name), lambda _: form(send)()))
 
     run(main())
-    assert (sent, fake.in_flight) == ([], 0)
+    assert (sent, fake.in_flight) == ([True, True], 0)
 
 
 @pytest.mark.parametrize("form", ["decorated", "coroutine", "context manager", "task"])

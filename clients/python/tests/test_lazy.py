@@ -5,10 +5,9 @@ from __future__ import annotations
 import asyncio
 import gc
 import inspect
-from functools import partial
 
 import pytest
-from harness import labels, wait_until
+from harness import labels, until, wait_until
 
 from turnstile import Connection, RateLimit, current_hold
 from turnstile.testing import FakeTurnstile
@@ -131,10 +130,14 @@ async def transcript(generator, script):
 def test_a_throttled_generator_answers_like_the_plain_one(name, kind, function, is_blocking):
     async def compare(script):
         fake, ends = FakeTurnstile(), []
-        throttle = partial(asyncio.to_thread, fake.throttle) if is_blocking else fake.aio.throttle
-        throttled = await throttle(places(name), lambda: function(kind, ends))
+        client = fake if is_blocking else fake.aio
+        throttled = client.throttle(places(name), lambda: function(kind, ends))
+        throttled = throttled if is_blocking else await throttled
         assert await transcript(throttled, script) == await transcript(function(kind, []), script)
         has_started = function is echo or not is_blocking or script[0] == NEXT
+        if not has_started:
+            # The hold is kept for a moment, in case the generator starts.
+            await until(lambda: fake.in_flight == 0)
         assert (ends, fake.in_flight) == ([kind] * has_started, 0)
 
     for script in SCRIPTS:

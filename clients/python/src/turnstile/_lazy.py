@@ -17,7 +17,6 @@ from types import AsyncGeneratorType, CoroutineType, GeneratorType
 from typing import Any, NamedTuple, TypeVar
 
 from ._awaitables import Throttle, ThrottledAwaitable
-from .errors import WrongType
 from .permit import BasePermit, resuming
 
 T = TypeVar("T")
@@ -44,24 +43,6 @@ class _Step(NamedTuple):
 def is_lazy(result: object) -> bool:
     """Whether a function may have returned before its call was over."""
     return type(result) in LAZY_TYPES or hasattr(type(result), "__await__")
-
-
-def refuse_in_loop(function: object, result: Any) -> None:
-    """Raises :class:`~turnstile.WrongType` for a result that needs the event loop of this thread.
-    A blocking wait would stop that loop, and with it the calls that have the slots.
-    """
-    needs_loop = inspect.isawaitable(result) or _is_new_async_generator(result)
-    if not needs_loop or asyncio._get_running_loop() is None:
-        return
-    if asyncio.isfuture(result):
-        result.cancel()
-    elif isinstance(result, Coroutine):
-        result.close()
-    raise WrongType(
-        "fn",
-        f"is {function!r}, whose result is asynchronous ({type(result).__name__}): the blocking "
-        "client would stop the event loop, so write await client.aio.throttle(…)",
-    )
 
 
 def start(result: Any, permit: BasePermit, throttle: Throttle) -> Any:

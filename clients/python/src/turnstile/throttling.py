@@ -223,8 +223,6 @@ class BlockingThrottling(ABC):
 
         If ``fn`` returns a generator, that runs to its first item in the slot. A coroutine or an
         asynchronous generator uses the slot if it starts in time, and otherwise waits for another.
-        In the thread of a running event loop, such a result raises :class:`~turnstile.WrongType`,
-        as does any awaitable: use :attr:`aio` there.
 
         A hold ends when ``fn`` does. A thread can't be cancelled, so a long ``fn`` should check
         :func:`~turnstile.current_hold` for its loss.
@@ -246,7 +244,6 @@ class BlockingThrottling(ABC):
             result = fn()
             if not _lazy.is_lazy(result):
                 return result
-            _lazy.refuse_in_loop(fn, result)
             return self._start(result, permit, connection, **options)
 
     def throttle_with(
@@ -290,7 +287,6 @@ class BlockingThrottling(ABC):
             result = fn(permit)
             if not _lazy.is_lazy(result):
                 return result
-            _lazy.refuse_in_loop(fn, result)
             return self._start(result, permit, connection, **options)
 
     def try_throttle(
