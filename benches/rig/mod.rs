@@ -63,6 +63,7 @@ impl Rig {
             terms: Terms {
                 retryable: false,
                 is_look: false,
+                unstated: Default::default(),
                 niceness: Niceness::URGENT,
                 cost: Cost::ONE,
                 limits: self.limits.clone(),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use turnstile::admin::{LimitPattern, Limits, Role};
-use turnstile::{Node, RateLimit};
+use turnstile::{AcquireError, Dimension, Node, RateLimit};
 
 use crate::nodes::{config, connection, shut_down, start};
 use crate::support::{eventually, free_addresses, soon, temporary_directory};
@@ -102,5 +102,25 @@ async fn an_observer_that_was_a_replica_sets_limits_after_a_change_of_the_leader
         .unwrap();
     await_limit(&nodes[0], Some(2)).await;
     nodes.push(observer);
+    shut_down(nodes).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_node_refuses_a_call_without_an_estimate_under_a_limit_on_tokens() {
+    let home = temporary_directory();
+    let nodes = start(home.path(), &free_addresses(3)).await;
+    let limit = RateLimit::new(1_000, HOUR).unwrap().counting(Dimension::Tokens);
+    let pattern = LimitPattern::new("test", "*").unwrap();
+    soon(nodes[0].admin().set_limits(pattern, limit.into())).await.unwrap();
+    let limited = connection("limited", 9, HOUR);
+    for node in &nodes {
+        await_limit(node, Some(1_000)).await;
+    }
+    for node in &nodes {
+        let throttler = node.throttler();
+        soon(throttler.request(&limited).tokens(10).acquire()).await.unwrap().done();
+        let refused = soon(throttler.acquire(&limited)).await.unwrap_err();
+        assert_eq!(refused, AcquireError::MissingTokens { limit });
+    }
     shut_down(nodes).await;
 }

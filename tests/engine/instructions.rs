@@ -140,6 +140,7 @@ fn resume(times: u64) {
         terms: Terms {
             retryable: true,
             is_look: false,
+            unstated: Default::default(),
             niceness: Niceness::URGENT,
             cost: Cost::ONE,
             limits: limits.clone(),

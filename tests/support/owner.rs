@@ -81,6 +81,7 @@ pub(crate) fn request(number: usize, limits: &Limits, scoping: Option<Scoping>) 
         terms: Terms {
             retryable: false,
             is_look: false,
+            unstated: Default::default(),
             niceness: Niceness::URGENT,
             cost: Cost::ONE,
             limits: limits.clone(),

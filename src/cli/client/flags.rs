@@ -39,7 +39,7 @@ pub(super) struct SlotArgs {
     cost: u32,
     #[command(flatten)]
     scoping: ScopingArgs,
-    /// Estimated tokens, for limits that count tokens
+    /// Estimated tokens, or 0; required if a limit counts tokens
     #[arg(long, value_name = "TOKENS", conflicts_with_all = ["input_tokens", "output_tokens"])]
     tokens: Option<u32>,
     /// Estimated input tokens, for limits that count them separately
@@ -101,6 +101,7 @@ impl SlotArgs {
         let WaitArgs { timeout, max_wait, defer_after, ticket } = wait;
         let input = self.input_tokens;
         let output = self.output_tokens;
+        let tokens = TokenEstimate { tokens: self.tokens, input, output };
         let id = self.request_id.as_deref().and_then(|id| id.parse().ok());
         let request = AcquireRequest {
             key: self.key.into_key(),
@@ -109,7 +110,8 @@ impl SlotArgs {
                 retryable: id.is_some(),
                 is_look: false,
                 niceness: Niceness::new(self.niceness),
-                cost: TokenEstimate { tokens: self.tokens, input, output }.cost(self.cost.into()),
+                cost: tokens.cost(self.cost.into()),
+                unstated: tokens.unstated(),
                 limits: self.limits.limits()?,
                 scoping: self.scoping.into_scoping()?,
                 label: self.label.and_then(|text| Label::new(&text).ok()?),

@@ -35,6 +35,17 @@ pub enum AcquireError {
         /// The limit that can never have that much capacity.
         limit: RateLimit,
     },
+    /// A limit counts tokens, but the request has no estimate of them. The kind of this error is
+    /// `Invalid`.
+    #[error(
+        "{} is not set, but the limit of {limit} applies: state an estimate, or 0 for a call that \
+         uses none",
+        limit.dimension().name()
+    )]
+    MissingTokens {
+        /// The limit. Another caller or an operator may have stated it.
+        limit: RateLimit,
+    },
     /// The wait is longer than the caller's `max_wait`.
     #[error("no slot now: {blocked_by}; try again in {retry_after:?}")]
     NotNow {
@@ -126,7 +137,8 @@ pub enum AcquireError {
         /// The name of the scope.
         scope: ScopeName,
         /// [`NotNow`](Self::NotNow), [`Deferred`](Self::Deferred),
-        /// [`CostOverLimit`](Self::CostOverLimit) or [`LimitsDiffer`](Self::LimitsDiffer).
+        /// [`CostOverLimit`](Self::CostOverLimit), [`LimitsDiffer`](Self::LimitsDiffer), or
+        /// [`MissingTokens`](Self::MissingTokens).
         error: Box<AcquireError>,
     },
     /// The hold of a running call could not be renewed, or had expired when it was taken over.
@@ -217,6 +229,7 @@ impl AcquireError {
             | Self::Stopped { .. } => true,
             Self::Invalid(_)
             | Self::CostOverLimit { .. }
+            | Self::MissingTokens { .. }
             | Self::NotNow { .. }
             | Self::Deferred { .. }
             | Self::DeadlineExceeded { .. }
@@ -371,6 +384,9 @@ impl From<Refusal> for AcquireError {
             Refusal::Deadline { waited } => Self::DeadlineExceeded { waited },
             Refusal::CostOverLimit { cost, limit, scope } => {
                 Self::CostOverLimit { cost: cost.along(limit.dimension()), limit }.in_scope(scope)
+            }
+            Refusal::MissingTokens { limit, scope } => {
+                Self::MissingTokens { limit }.in_scope(scope)
             }
             Refusal::QueueFull { max_waiters } => {
                 Self::BoundReached { bound: Bound::MaxWaitersPerConnection, max: max_waiters }

@@ -50,7 +50,7 @@ impl AcquireError {
     pub fn kind(&self) -> AcquireErrorKind {
         match self {
             Self::InScope { error, .. } => error.kind(),
-            Self::Invalid(_) => AcquireErrorKind::Invalid,
+            Self::Invalid(_) | Self::MissingTokens { .. } => AcquireErrorKind::Invalid,
             Self::CostOverLimit { .. } => AcquireErrorKind::CostOverLimit,
             Self::NotNow { .. } => AcquireErrorKind::NotNow,
             Self::Deferred { .. } => AcquireErrorKind::Deferred,

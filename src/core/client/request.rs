@@ -94,7 +94,8 @@ impl<'a> Request<'a> {
     }
 
     /// The estimated number of tokens, for limits that count tokens: the input and the maximum
-    /// output. By default 1. Report the actual usage with [`Permit::reconcile`].
+    /// output. Such a limit refuses a request without an estimate, so state 0 for a call that uses
+    /// no tokens. Report the actual usage with [`Permit::reconcile`].
     pub const fn tokens(mut self, tokens: u32) -> Self {
         self.tokens.tokens = Some(tokens);
         self
@@ -257,6 +258,7 @@ impl<'a> Request<'a> {
                 is_look: false,
                 niceness: self.niceness,
                 cost: self.tokens.cost(self.units.into()),
+                unstated: self.tokens.unstated(),
                 limits,
                 scoping: self.connection.scoping().cloned(),
                 label: self.connection.label().cloned(),

@@ -100,7 +100,7 @@ impl WaitSpan {
         let outcome = match error.without_scope() {
             AcquireError::NotNow { .. } => return self.end_as("not_now", None),
             AcquireError::Deferred { .. } => return self.end_as("deferred", None),
-            AcquireError::Invalid(_) => "bad_input",
+            AcquireError::Invalid(_) | AcquireError::MissingTokens { .. } => "bad_input",
             AcquireError::CostOverLimit { .. } => "cost_over_limit",
             AcquireError::DeadlineExceeded { .. } => "deadline_exceeded",
             AcquireError::BoundReached { .. } => "bound_reached",

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use tokio::sync::Notify;
 
 use super::state::{Turn, Wake};
-use super::units;
 use super::{LocalError, LocalLimiter, LocalPermit};
 use crate::engine::model::cost::Cost;
 
@@ -29,7 +28,7 @@ impl LocalLimiter {
     /// # Errors
     /// [`LocalError::OverCapacity`] if `amount` exceeds the capacity.
     pub async fn acquire_async(&self, amount: u32) -> Result<LocalPermit<'_>, LocalError> {
-        self.acquire_cost_async(units(amount)).await
+        self.acquire_cost_async(self.cost_of(amount)?).await
     }
 
     /// As [`LocalLimiter::acquire_cost`], for tasks. Dropping the future leaves the queue.

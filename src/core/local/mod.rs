@@ -24,7 +24,7 @@ pub use self::keyed::{KeyedLimiter, TooManyKeys};
 pub use self::permit::LocalPermit;
 use self::state::{LimiterState, Turn, Wake};
 use crate::engine::base::time::Timestamp;
-use crate::engine::model::cost::{Cost, TokenEstimate};
+use crate::engine::model::cost::Cost;
 use crate::engine::model::invalid::InvalidInput;
 use crate::engine::model::rate::{Limits, RateLimit};
 
@@ -58,6 +58,15 @@ pub enum LocalError {
         "a local limiter has only windows and buckets with fixed counts: use a node for this limit"
     )]
     NeedsNode,
+    /// A limit counts tokens, but the request states only an amount of units.
+    #[error(
+        "tokens are not set, but the limit of {limit} applies: pass an estimate to acquire_cost, \
+         or Cost::of(units) for a call that uses none"
+    )]
+    MissingTokens {
+        /// The limit.
+        limit: RateLimit,
+    },
 }
 
 /// Limits that the threads and tasks of one process share. Put it into an `Arc`, or into the
@@ -108,9 +117,10 @@ impl LocalLimiter {
     /// granted at once.
     ///
     /// # Errors
-    /// [`LocalError::OverCapacity`] if `amount` exceeds the capacity.
+    /// [`LocalError::OverCapacity`] if `amount` exceeds the capacity, and
+    /// [`LocalError::MissingTokens`] if a limit counts tokens.
     pub fn acquire(&self, amount: u32) -> Result<LocalPermit<'_>, LocalError> {
-        self.wait(units(amount), None)
+        self.wait(self.cost_of(amount)?, None)
     }
 
     /// As [`LocalLimiter::acquire`], for at most `timeout`.
@@ -122,7 +132,7 @@ impl LocalLimiter {
         amount: u32,
         timeout: Duration,
     ) -> Result<LocalPermit<'_>, LocalError> {
-        self.wait(units(amount), Some(timeout))
+        self.wait(self.cost_of(amount)?, Some(timeout))
     }
 
     /// Waits for units and tokens together. The tokens are an estimate, which
@@ -151,7 +161,7 @@ impl LocalLimiter {
     /// # Errors
     /// [`LocalError::OverCapacity`], [`LocalError::NotNow`].
     pub fn try_acquire(&self, amount: u32) -> Result<LocalPermit<'_>, LocalError> {
-        self.try_acquire_cost(units(amount))
+        self.try_acquire_cost(self.cost_of(amount)?)
     }
 
     /// Takes units and tokens together if they are free now and no request is waiting.
@@ -180,6 +190,14 @@ impl LocalLimiter {
     fn is_idle(&self) -> bool {
         let (state, now) = self.lock_now();
         state.is_idle(now)
+    }
+
+    /// The cost of `amount` units. Fails if a limit counts tokens, because an amount states none.
+    fn cost_of(&self, amount: u32) -> Result<Cost, LocalError> {
+        match self.limits.iter().find(|limit| limit.dimension().is_estimated()) {
+            Some(&limit) if amount > 0 => Err(LocalError::MissingTokens { limit }),
+            _ => Ok(Cost::of(amount.into())),
+        }
     }
 
     /// Fails if the cost exceeds the capacity of a limit, or a limit is no window.
@@ -246,11 +264,6 @@ impl LocalLimiter {
     fn lock(&self) -> MutexGuard<'_, LimiterState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
-
-/// The cost of `amount` units without an estimate of tokens.
-fn units(amount: u32) -> Cost {
-    if amount == 0 { Cost::ZERO } else { TokenEstimate::default().cost(amount.into()) }
 }
 
 #[cfg(test)]

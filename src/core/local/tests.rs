@@ -165,10 +165,8 @@ fn requests_and_tokens_are_charged_together_and_reconciled() {
     let permit = limiter.try_acquire_cost(Cost::ONE.with_tokens(80)).unwrap();
     permit.reconcile(500);
     let unestimated = limiter.try_acquire(1);
-    assert!(
-        matches!(unestimated, Err(LocalError::NotNow { .. })),
-        "a call without an estimate costs one token: {unestimated:?}"
-    );
+    assert!(matches!(unestimated, Err(LocalError::MissingTokens { .. })), "{unestimated:?}");
+    assert!(matches!(limiter.acquire(1), Err(LocalError::MissingTokens { .. })));
     let over = limiter.try_acquire_cost(Cost::ONE.with_tokens(101)).unwrap_err();
     assert_eq!(over, LocalError::OverCapacity { amount: 101, capacity: 100 });
 }

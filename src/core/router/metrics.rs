@@ -58,6 +58,7 @@ impl RouterMetrics {
             Refusal::Deadline { .. } => &self.deadline,
             Refusal::Moved => &self.unavailable,
             Refusal::CostOverLimit { .. }
+            | Refusal::MissingTokens { .. }
             | Refusal::QueueFull { .. }
             | Refusal::TooManyLimits { .. }
             | Refusal::LimitsDiffer { .. }

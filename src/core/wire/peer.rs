@@ -12,8 +12,8 @@ use super::blocker::{parse_blocker, to_blocker};
 use super::charge::{parse_cost, parse_hold_terms, to_cost, to_hold_terms};
 use super::explanation::{parse_explain_request, parse_explanation};
 use super::fields::{
-    BadField, epoch, parse_call_report, parse_duration, parse_is_look, parse_key, parse_limits,
-    parse_optional_duration, parse_request_id, parse_required_duration, parse_ticket,
+    BadField, epoch, parse_call_report, parse_duration, parse_is_look, parse_key, parse_limit,
+    parse_limits, parse_optional_duration, parse_request_id, parse_required_duration, parse_ticket,
     request_id_bytes, to_duration, to_job_call, to_key, to_limit, to_limits, to_ticket,
 };
 use super::report::parse_report;
@@ -25,7 +25,7 @@ use super::v1::routed_refusal::Reason;
 use super::v1::router_message::Message as RouterMessage;
 use crate::engine::accounting::ledger::{Adjustment, AdjustmentOutcome};
 use crate::engine::base::time::{LedgerTime, Timestamp, nanos_of};
-use crate::engine::model::cost::Cost;
+use crate::engine::model::cost::{Cost, UnstatedTokens};
 use crate::engine::model::grant::{
     ArrivalNumber, Attempt, Charge, Epoch, Grant, GrantNumber, OwnerGeneration, RequestId,
     StartReport,
@@ -99,6 +99,7 @@ pub(crate) fn to_acquire(acquire: &RoutedAcquire) -> v1::RoutedAcquire {
         turn: acquire.attempt.map_or(0, Attempt::message_number),
         niceness: acquire.terms.niceness.get(),
         cost: Some(to_cost(acquire.terms.cost)),
+        unstated_tokens: acquire.terms.unstated.bits().into(),
         limits: to_limits(acquire.terms.limits.iter()),
         issuer: to_issuer(acquire.terms.limits.issuer()),
         scopes,
@@ -197,6 +198,9 @@ fn parse_acquire(message: v1::RoutedAcquire) -> Result<RoutedAcquire, BadField> 
             is_look: parse_is_look("job_call", message.job_call)?,
             niceness: Niceness::new(message.niceness),
             cost: parse_cost("cost", message.cost)?,
+            unstated: u8::try_from(message.unstated_tokens)
+                .map(UnstatedTokens::from_bits)
+                .map_err(|_| BadField::new("unstated_tokens", "must be less than 256"))?,
             limits: if issuer.is_some() { limits.issued_by(issuer) } else { limits },
             scoping: parse_scoping(
                 &message.scopes,
@@ -260,6 +264,10 @@ pub(crate) fn to_refusal(refusal: &RoutedRefusal) -> Message {
             Refusal::CostOverLimit { limit, scope, .. } => {
                 concerned = scope.as_ref();
                 Reason::CostOverLimit(to_limit(limit))
+            }
+            Refusal::MissingTokens { limit, scope } => {
+                concerned = scope.as_ref();
+                Reason::MissingTokens(to_limit(limit))
             }
             Refusal::QueueFull { max_waiters } => Reason::QueueFull(count(*max_waiters)),
             Refusal::TooManyLimits { retry_after, scope } => {
@@ -358,12 +366,12 @@ fn parse_refusal(
             Refusal::Deadline { waited: parse_duration("deadline", waited)? }
         }
         Reason::CostOverLimit(limit) => {
-            let limits = parse_limits("cost_over_limit", &[limit])?;
-            let limit = *limits
-                .iter()
-                .next()
-                .ok_or_else(|| BadField::new("cost_over_limit", "is empty"))?;
+            let limit = parse_limit(&limit).map_err(|bad| bad.within("cost_over_limit"))?;
             Refusal::CostOverLimit { cost, limit, scope }
+        }
+        Reason::MissingTokens(limit) => {
+            let limit = parse_limit(&limit).map_err(|bad| bad.within("missing_tokens"))?;
+            Refusal::MissingTokens { limit, scope }
         }
         Reason::QueueFull(bound) => Refusal::QueueFull { max_waiters: count(bound) },
         Reason::TooManyLimits(after) => {

@@ -120,8 +120,8 @@ impl Sub for Cost {
     }
 }
 
-/// The tokens that a call is expected to consume. A missing count is charged as 1, so that calls
-/// without an estimate are limited, too.
+/// The tokens that a call is expected to consume. A call is refused if a limit counts tokens that
+/// its estimate leaves [unstated](TokenEstimate::unstated).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct TokenEstimate {
     /// Input and output tokens together. Defaults to the sum of `input` and `output`.
@@ -133,20 +133,73 @@ pub struct TokenEstimate {
 }
 
 impl TokenEstimate {
-    /// The cost of a call of `units` units with this estimate.
+    /// The cost of a call of `units` units with this estimate. An unstated count is 1, because an
+    /// owner of release 0.5.0 refuses no such call, and would otherwise not limit it at all.
     #[must_use]
     pub fn cost(self, units: u64) -> Cost {
-        let count = |stated: Option<u32>| stated.map(u64::from);
-        let input = count(self.input);
-        let output = count(self.output);
-        let sum =
-            (input.is_some() || output.is_some()).then(|| input.unwrap_or(0) + output.unwrap_or(0));
-        Cost {
-            units,
-            tokens: count(self.tokens).or(sum).unwrap_or(1),
-            input_tokens: input.unwrap_or(1),
-            output_tokens: output.unwrap_or(1),
+        let [tokens, input_tokens, output_tokens] = self.counts().map(|count| count.unwrap_or(1));
+        Cost { units, tokens, input_tokens, output_tokens }
+    }
+
+    /// The counts that neither are stated nor follow from the stated counts.
+    #[must_use]
+    pub fn unstated(self) -> UnstatedTokens {
+        let counts = Dimension::ESTIMATED.into_iter().zip(self.counts());
+        counts.filter(|(_, count)| count.is_none()).map(|(dimension, _)| dimension).collect()
+    }
+
+    /// The counts in the order of [`Dimension::ESTIMATED`].
+    fn counts(self) -> [Option<u64>; 3] {
+        let total = self.tokens.map(u64::from);
+        let input = self.input.map(u64::from);
+        let output = self.output.map(u64::from);
+        let sum = input.into_iter().chain(output).reduce(u64::saturating_add);
+        // A call without tokens has neither input nor output.
+        let implied = total.filter(|total| *total == 0);
+        [total.or(sum), input.or(implied), output.or(implied)]
+    }
+}
+
+/// The dimensions for which a call states no count of tokens. The set takes one byte, because every
+/// waiting request has one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct UnstatedTokens(u8);
+
+impl UnstatedTokens {
+    /// Every count is stated.
+    pub const NONE: Self = Self(0);
+
+    /// Whether the count of this dimension is unstated.
+    #[must_use]
+    pub const fn contains(self, dimension: Dimension) -> bool {
+        self.0 & Self::bit_of(dimension) != 0
+    }
+
+    /// The set with these bits: 1 for the total, 2 for the input and 4 for the output.
+    #[must_use]
+    pub const fn from_bits(bits: u8) -> Self {
+        Self(bits)
+    }
+
+    /// See [`UnstatedTokens::from_bits`].
+    #[must_use]
+    pub const fn bits(self) -> u8 {
+        self.0
+    }
+
+    const fn bit_of(dimension: Dimension) -> u8 {
+        match dimension {
+            Dimension::Units => 0,
+            Dimension::Tokens => 1,
+            Dimension::InputTokens => 2,
+            Dimension::OutputTokens => 4,
         }
+    }
+}
+
+impl FromIterator<Dimension> for UnstatedTokens {
+    fn from_iter<I: IntoIterator<Item = Dimension>>(dimensions: I) -> Self {
+        Self(dimensions.into_iter().map(Self::bit_of).fold(0, |bits, bit| bits | bit))
     }
 }
 
@@ -168,6 +221,10 @@ pub enum Dimension {
 impl Dimension {
     /// All dimensions.
     pub const ALL: [Self; 4] = [Self::Units, Self::Tokens, Self::InputTokens, Self::OutputTokens];
+
+    /// The dimensions that count tokens.
+    #[doc(hidden)]
+    pub const ESTIMATED: [Self; 3] = [Self::Tokens, Self::InputTokens, Self::OutputTokens];
 
     /// The dimension with this name.
     #[must_use]

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use crate::model::cost::Cost;
+use crate::model::cost::{Cost, UnstatedTokens};
 use crate::model::label::Label;
 use crate::model::rate::{Limits, Niceness, RateLimit};
 use crate::model::scope::{Scope, Scoping};
@@ -27,6 +27,9 @@ pub struct Terms {
     /// What the request takes from each limit. The request is refused if the cost exceeds a whole
     /// limit.
     pub cost: Cost,
+    /// The counts of tokens that the caller has left out. The request is refused if a limit needs
+    /// one of them.
+    pub unstated: UnstatedTokens,
     /// The limits that the caller states for the connection.
     pub limits: Limits,
     /// The request's scopes and tenant, if it has any.
@@ -36,11 +39,35 @@ pub struct Terms {
 }
 
 impl Terms {
+    /// What the request needs of each limit of its connection.
+    #[inline]
+    pub(crate) const fn need(&self) -> Need {
+        // A look takes no slot, and its job does not know its calls yet.
+        let unstated = if self.is_look { UnstatedTokens::NONE } else { self.unstated };
+        Need { cost: self.cost, niceness: self.niceness, unstated }
+    }
+
     /// The shortest delivery bound of the stated limits. A router knows no other limits, so both
     /// the router and the owner derive the rate of the router's heartbeats from this bound.
     #[must_use]
     pub fn stated_delivery_bound(&self) -> Duration {
         stated_delivery_bound(&self.limits, self.scoping.as_ref())
+    }
+}
+
+/// What decides whether a limit can ever grant a request.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Need {
+    pub cost: Cost,
+    pub niceness: Niceness,
+    pub unstated: UnstatedTokens,
+}
+
+impl Need {
+    /// Whether `limit` cannot count the request, or never has capacity for the request.
+    #[inline]
+    pub(crate) fn is_refused_by(self, limit: &RateLimit) -> bool {
+        self.unstated.contains(limit.dimension()) || limit.is_exceeded_for(self.cost, self.niceness)
     }
 }
 

@@ -133,6 +133,7 @@ mod tests {
             terms: Terms {
                 retryable: false,
                 is_look: false,
+                unstated: Default::default(),
                 niceness: Niceness::URGENT,
                 cost: Cost::ONE,
                 limits: Limits::new([RateLimit::new(1, Duration::from_secs(1)).unwrap()]).unwrap(),

@@ -73,6 +73,7 @@ fn prepare(
             is_look: parsed.is_look && patience != Patience::Never,
             niceness,
             cost: tokens.cost(units.into()),
+            unstated: tokens.unstated(),
             limits,
             scoping,
             label: parsed.label,

@@ -136,6 +136,10 @@ impl Problem {
         match error {
             AcquireError::InScope { error, .. } => Self::classify(error, message, name),
             AcquireError::UpgradeNeeded { .. } => Self::upgrade_needed(message),
+            AcquireError::MissingTokens { limit } => {
+                let field = name(AcquireField::Tokens(limit.dimension()));
+                Self { limits: [*limit].into(), ..BadField::new(field, error).into() }
+            }
             AcquireError::Invalid(invalid) => {
                 BadField::new(name(invalid_field(invalid)), invalid).into()
             }

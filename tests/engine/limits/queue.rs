@@ -141,6 +141,7 @@ fn waiter(entry: Entry, limits: &Limits) -> Waiter<u32> {
         terms: Terms {
             retryable: false,
             is_look: false,
+            unstated: Default::default(),
             niceness: Niceness::new(entry.niceness),
             cost: Cost::of(entry.units),
             limits: limits.clone(),

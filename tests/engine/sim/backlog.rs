@@ -129,6 +129,7 @@ impl Run {
             terms: Terms {
                 retryable: false,
                 is_look: false,
+                unstated: Default::default(),
                 niceness: Niceness::new(job.niceness),
                 cost: Cost::ONE,
                 limits: self.limit.into(),

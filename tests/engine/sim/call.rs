@@ -149,6 +149,7 @@ impl World {
             terms: Terms {
                 retryable,
                 is_look: is_job && self.random.random_ratio(1, 6),
+                unstated: Default::default(),
                 niceness: Niceness::new(self.random.random_range(0..4)),
                 cost: Cost::of(units).with_tokens(draw_tokens(&mut self.random, described)),
                 limits,

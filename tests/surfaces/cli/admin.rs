@@ -73,9 +73,8 @@ fn limits_apply_until_they_are_deleted() {
     );
 
     // They override the limits that callers state, and `connections show` names their pattern.
-    let tries: Vec<_> = (0..3)
-        .map(|_| node.run(&for_connection(&["try"], "abc", &["--limit", "100/1h"])).code)
-        .collect();
+    let call = for_connection(&["try"], "abc", &["--limit", "100/1h", "--tokens", "1"]);
+    let tries: Vec<_> = (0..3).map(|_| node.run(&call).code).collect();
     assert_eq!(tries, [Some(0), Some(0), Some(1)]);
     let queue = node.run(&for_connection(&["connections", "show"], "abc", &[])).stdout;
     assert!(

@@ -76,9 +76,10 @@ fn tokens_and_several_limits_are_charged_together() {
         node.json(&args(&["--input-tokens", "60", "--output-tokens", "30"]))["granted"],
         true
     );
-    assert_eq!(node.json(&args(&["--tokens", "11"]))["granted"], false);
-    assert_eq!(node.json(&args(&["--tokens", "10"]))["granted"], true);
-    let over = node.run(&args(&["--tokens", "101"]));
+    let with_input = |tokens| args(&["--input-tokens", tokens, "--output-tokens", "0"]);
+    assert_eq!(node.json(&with_input("11"))["granted"], false);
+    assert_eq!(node.json(&with_input("10"))["granted"], true);
+    let over = node.run(&with_input("101"));
     assert_eq!((over.code, over.stdout.as_str()), (Some(2), ""));
     assert!(over.stderr.contains("is over the limit of 100 tokens per 3600s"), "{}", over.stderr);
     let queue =

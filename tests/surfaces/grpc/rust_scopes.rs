@@ -95,7 +95,10 @@ async fn a_reconcile_reaches_every_scope() {
         for scope in scopes {
             let one = scoped(9, [scope.clone()]);
             throttler.request(&one).tokens(70).acquire().await.unwrap().done();
-            assert_eq!(blocker(throttler, &one).await.0.as_deref(), Some(scope.name().as_str()));
+            let more = throttler.request(&one).tokens(1).max_wait(Duration::ZERO).acquire().await;
+            let error = more.unwrap_err();
+            assert!(matches!(error.without_scope(), AcquireError::NotNow { .. }), "{error}");
+            assert_eq!(error.scope(), Some(scope.name().as_str()));
         }
     })
     .await;
@@ -255,6 +258,22 @@ async fn endless_new_scopes_reach_max_keys_and_known_ones_still_work() {
         assert!((1..=MAX_KEYS).contains(&usize::try_from(granted).unwrap()), "{granted}");
         // All the rest of the limit is free, so no refused request was charged.
         throttler.request(&of(0)).cost(CONNECTION - granted).acquire().await.unwrap().done();
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_scope_that_counts_tokens_refuses_a_call_without_an_estimate() {
+    embedded_and_remote(NodeConfig::in_memory(), async |throttler, _| {
+        let limit = limit(1_000).counting(Dimension::InputTokens);
+        let model = scoped(9, [Scope::new("model", [limit]).unwrap()]);
+        for request in [throttler.request(&model), throttler.request(&model).tokens(5)] {
+            let error = request.acquire().await.unwrap_err();
+            assert_eq!(error.scope(), Some("model"), "{error}");
+            assert_eq!(*error.without_scope(), AcquireError::MissingTokens { limit });
+        }
+        throttler.request(&model).tokens(0).acquire().await.unwrap().done();
+        throttler.request(&model).input_output_tokens(5, 5).acquire().await.unwrap().done();
     })
     .await;
 }

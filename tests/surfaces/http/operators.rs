@@ -184,3 +184,36 @@ async fn a_body_may_have_a_byte_order_mark() {
     send_request(server.address, "POST", "/v1/try", &[JSON], body.as_bytes()).await.granted();
     server.stop().await;
 }
+
+#[tokio::test]
+async fn a_call_must_state_the_tokens_that_any_limit_counts() {
+    let server = Server::start().await;
+    let counting =
+        |dimension| json!({ "requestCount": 1000, "windowSeconds": 3600, "dimension": dimension });
+    let refusal = async |request: &Value| {
+        let refused = server.post("/v1/try", request).await;
+        assert!(refused.json()["detail"].as_str().unwrap().contains("state an estimate, or 0"));
+        refused.problem()
+    };
+    let missing = |field: &str| (400, "BAD_INPUT".to_owned(), field.to_owned());
+
+    let own = with_fields(hourly("own", 9), &json!({ "rateLimit": counting("tokens") }));
+    assert_eq!(refusal(&own).await, missing("tokens"));
+    // The refused call has imposed its limit on no other call.
+    server.post("/v1/try", &hourly("own", 9)).await.granted();
+
+    server.post("/v1/try", &with_fields(own, &json!({ "inputTokens": 5 }))).await.granted();
+    assert_eq!(refusal(&hourly("own", 9)).await, missing("tokens"));
+
+    let policy = json!({ "rateLimit": counting("output_tokens") });
+    assert_eq!(server.put("/v1/limits/test/set", &policy).await.status, 200);
+    let with_total = |tokens: u32| with_fields(hourly("set", 9), &json!({ "tokens": tokens }));
+    assert_eq!(refusal(&with_total(5)).await, missing("outputTokens"));
+    server.post("/v1/try", &with_total(0)).await.granted();
+
+    let scopes = json!({ "scopes": [{ "name": "model", "rateLimit": counting("tokens") }] });
+    let scoped = with_fields(hourly("scoped", 9), &scopes);
+    assert_eq!(refusal(&scoped).await, missing("tokens"));
+    assert_eq!(server.post("/v1/try", &scoped).await.json()["scope"], "model");
+    server.stop().await;
+}

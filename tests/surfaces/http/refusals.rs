@@ -28,7 +28,7 @@ async fn an_open_ended_pause_returns_a_short_retry_after() {
 }
 
 #[tokio::test]
-async fn zero_tokens_cost_nothing_and_unstated_tokens_cost_one() {
+async fn zero_tokens_cost_nothing_and_unstated_tokens_are_refused() {
     let server = Server::start().await;
     let limits = ["tokens", "output_tokens"].map(|dimension| {
         json!({
@@ -55,8 +55,8 @@ async fn zero_tokens_cost_nothing_and_unstated_tokens_cost_one() {
         .await
         .granted();
     assert_eq!(used().await, [3, 0]);
-    server.post("/v1/try", &call).await.granted();
-    assert_eq!(used().await, [4, 1]);
+    assert_eq!(server.post("/v1/try", &call).await.problem().1, "BAD_INPUT");
+    assert_eq!(used().await, [3, 0]);
     server.stop().await;
 }
 

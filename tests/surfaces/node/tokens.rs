@@ -51,13 +51,16 @@ async fn unused_tokens_are_refunded_and_overage_is_charged() {
 }
 
 #[tokio::test]
-async fn a_missing_estimate_counts_as_one_token() {
+async fn a_missing_estimate_is_refused_and_so_is_one_above_the_limit() {
     let node = Node::start(NodeConfig::in_memory()).await.unwrap();
     let throttler = node.throttler();
     let model = model("gpt");
-    let unstated = throttler.acquire(&model).await.unwrap();
-    assert!(throttler.request(&model).tokens(1000).try_patiently().await.unwrap().is_none());
-    assert_eq!(unstated.reconcile(500).await.unwrap().overage.tokens, 499);
+    assert_eq!(
+        throttler.acquire(&model).await.unwrap_err().to_string(),
+        "tokens is not set, but the limit of 1000 tokens per 3600s applies: state an estimate, or \
+         0 for a call that uses none"
+    );
+    assert!(throttler.request(&model).tokens(1000).try_patiently().await.unwrap().is_some());
     let over = throttler.request(&model).tokens(1001).acquire().await.unwrap_err();
     assert!(matches!(over, AcquireError::CostOverLimit { .. }), "{over}");
     assert_eq!(over.to_string(), "cost of 1001 is over the limit of 1000 tokens per 3600s");

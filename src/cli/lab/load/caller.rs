@@ -119,7 +119,7 @@ impl Caller {
     ) -> Option<Result<Permit, AcquireError>> {
         let mut ticket: Option<Box<Ticket>> = None;
         loop {
-            let mut attempt = self.worker.throttler.request(connection);
+            let mut attempt = self.worker.throttler.request(connection).tokens(0);
             if let Some(defer_after) = self.traffic.defer_after {
                 attempt = attempt.defer_after(defer_after);
             }

@@ -9,6 +9,7 @@ use super::waiting::WaitingAcquire;
 use crate::client::permit::GrantSummary;
 use crate::client::{AcquireError, PermitMargin};
 use crate::engine::base::time::Timestamp;
+use crate::engine::model::cost::Dimension;
 use crate::engine::model::grant::{
     ArrivalNumber, Attempt, CallReport, GrantNumber, NodeId, OwnerGeneration, RequestId,
 };
@@ -162,7 +163,7 @@ pub(super) fn to_acquire(waiting: &WaitingAcquire, now: Timestamp) -> v1::Acquir
     let AcquireRequest {
         key,
         id,
-        terms: Terms { niceness, cost, limits, .. },
+        terms: Terms { niceness, cost, unstated, limits, .. },
         patience,
         attempt,
         ticket,
@@ -190,9 +191,9 @@ pub(super) fn to_acquire(waiting: &WaitingAcquire, now: Timestamp) -> v1::Acquir
         limits: to_limits(limits),
         niceness: niceness.get(),
         cost: u32::try_from(cost.units).ok(),
-        tokens: tokens.tokens,
-        input_tokens: tokens.input_tokens,
-        output_tokens: tokens.output_tokens,
+        tokens: tokens.tokens.filter(|_| !unstated.contains(Dimension::Tokens)),
+        input_tokens: tokens.input_tokens.filter(|_| !unstated.contains(Dimension::InputTokens)),
+        output_tokens: tokens.output_tokens.filter(|_| !unstated.contains(Dimension::OutputTokens)),
         timeout: timeout.map(to_duration),
         max_wait: max_wait.map(to_duration),
         waited: (waiting.is_returning && !waited.is_zero()).then(|| to_duration(waited)),

@@ -43,6 +43,9 @@ pub(super) fn to_acquire_error(
             let cost = cost.along(limit.dimension());
             return AcquireError::CostOverLimit { cost, limit: *limit }.in_scope(scope);
         }
+        ("BAD_INPUT", [limit, ..]) => {
+            return AcquireError::MissingTokens { limit: *limit }.in_scope(scope);
+        }
         ("LIMITS_DIFFER", [_, ..]) => {
             return AcquireError::LimitsDiffer { in_force: limits }.in_scope(scope);
         }

@@ -26,6 +26,7 @@ fn acquire() -> RoutedAcquire {
         terms: Terms {
             retryable: true,
             is_look: false,
+            unstated: Default::default(),
             niceness: Niceness::URGENT,
             cost: Cost::ONE,
             limits: Limits::new([limit]).unwrap(),

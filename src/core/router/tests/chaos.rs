@@ -46,6 +46,7 @@ async fn work(
             terms: Terms {
                 retryable,
                 is_look: false,
+                unstated: Default::default(),
                 niceness: Niceness::new(random.random_range(0..3)),
                 cost: Cost::of(random.random_range(1..=3)),
                 limits: limits(7, WINDOW),

@@ -160,6 +160,7 @@ fn request(id: u128, limits: Limits) -> AcquireRequest {
         terms: Terms {
             retryable: false,
             is_look: false,
+            unstated: Default::default(),
             niceness: Niceness::new(0),
             cost: Cost::ONE,
             limits,
@@ -189,6 +190,7 @@ fn send(shard: &ActorRef<Message>, request: &AcquireRequest) -> oneshot::Receive
         terms: Terms {
             retryable,
             is_look: false,
+            unstated: Default::default(),
             niceness,
             cost,
             limits,

@@ -137,13 +137,14 @@ pub struct Acquire {
     #[prost(uint32, optional, tag = "5")]
     pub cost: ::core::option::Option<u32>,
     /// Estimated number of tokens, input and maximum output together; at most the count of each limit
-    /// on tokens. Default: the sum of `input_tokens` and `output_tokens`, or 1 if neither is set.
+    /// on tokens. Default: the sum of `input_tokens` and `output_tokens`. A request is refused if a
+    /// limit counts tokens that the request does not state. 0 states all three counts.
     #[prost(uint32, optional, tag = "6")]
     pub tokens: ::core::option::Option<u32>,
-    /// Estimated number of input tokens, for limits on input tokens. Default: 1.
+    /// Estimated number of input tokens, required by limits on input tokens.
     #[prost(uint32, optional, tag = "10")]
     pub input_tokens: ::core::option::Option<u32>,
-    /// Maximum number of output tokens, for limits on output tokens. Default: 1.
+    /// Maximum number of output tokens, required by limits on output tokens.
     #[prost(uint32, optional, tag = "11")]
     pub output_tokens: ::core::option::Option<u32>,
     /// Maximum time in the queue, more than 0 s and at most 30 days. When it passes, the request fails
@@ -7951,6 +7952,10 @@ pub struct RoutedAcquire {
     /// Time by which the request ranks if it arrives later, by the same clock as `began_at_nanos`.
     #[prost(fixed64, optional, tag = "23")]
     pub ranks_by_nanos: ::core::option::Option<u64>,
+    /// The counts of tokens that the caller has left out: 1 for the total, 2 for the input and 4 for
+    /// the output, added up. A router of release 0.5.0 sends 0, and never gets `missing_tokens`.
+    #[prost(uint32, tag = "24")]
+    pub unstated_tokens: u32,
     /// The longest wait. Not set if the request waits until it is granted.
     #[prost(oneof = "routed_acquire::Patience", tags = "9, 10, 11")]
     pub patience: ::core::option::Option<routed_acquire::Patience>,
@@ -8319,7 +8324,7 @@ pub struct RoutedRefusal {
     /// The reason.
     #[prost(
         oneof = "routed_refusal::Reason",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 16"
     )]
     pub reason: ::core::option::Option<routed_refusal::Reason>,
 }
@@ -8368,6 +8373,9 @@ pub mod routed_refusal {
         /// The ticket of the request is overdue.
         #[prost(message, tag = "13")]
         TicketOverdue(super::RoutedEnd),
+        /// This limit counts tokens for which the request states no count.
+        #[prost(message, tag = "16")]
+        MissingTokens(super::RateLimit),
     }
 }
 /// The earliest time of a retry, and what blocks the request.

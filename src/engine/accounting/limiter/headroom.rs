@@ -3,8 +3,9 @@
 
 use super::{Availability, LimitEntry, Limiter};
 use crate::base::time::LedgerTime;
-use crate::model::cost::Cost;
+use crate::model::cost::{Cost, UnstatedTokens};
 use crate::model::rate::{Niceness, RateLimit};
+use crate::model::terms::Need;
 
 impl LimitEntry {
     /// The capacity that a request needs in this limit: its cost plus the reserve. A request that
@@ -89,8 +90,13 @@ impl Limiter {
     /// A limit that can never fit this request, if there is one. Provisional limits are ignored.
     #[must_use]
     pub fn exceeded_for(&self, cost: Cost, niceness: Niceness) -> Option<RateLimit> {
+        self.refusing_limit(Need { cost, niceness, unstated: UnstatedTokens::NONE })
+    }
+
+    /// A limit that can never fit this request or cannot count it. Provisional limits are ignored.
+    pub(crate) fn refusing_limit(&self, need: Need) -> Option<RateLimit> {
         let declared = self.entries.iter().filter(|entry| !entry.is_provisional);
-        declared.map(|entry| entry.limit).find(|limit| limit.is_exceeded_for(cost, niceness))
+        declared.map(|entry| entry.limit).find(|limit| need.is_refused_by(limit))
     }
 
     /// The limit that blocks this request for the longest time, if any does.

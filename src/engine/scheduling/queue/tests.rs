@@ -15,6 +15,7 @@ fn waiter(request: u128, niceness: u32, sequence: &mut Sequence) -> Waiter<u128>
         terms: Terms {
             retryable: false,
             is_look: false,
+            unstated: Default::default(),
             niceness: Niceness::new(niceness),
             cost: Cost::ONE,
             limits: Limits::new([RateLimit::new(10, Duration::from_secs(1)).unwrap()]).unwrap(),

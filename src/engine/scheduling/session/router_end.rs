@@ -92,6 +92,7 @@ mod tests {
         Terms {
             retryable: false,
             is_look: false,
+            unstated: Default::default(),
             niceness: Niceness::URGENT,
             cost: Cost::ONE,
             limits: limit.into(),

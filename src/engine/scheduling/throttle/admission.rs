@@ -125,8 +125,8 @@ impl<T> Admission<'_, T> {
         Ok(prior)
     }
 
-    /// Checks whether a request may wait here. If the request adds a limit, the waiters that cost
-    /// more than this limit allows are refused. `earlier` is the request's arrival number if the
+    /// Checks whether a request may wait here. If the request adds a limit, the waiters that
+    /// this limit can never grant are refused. `earlier` is the request's arrival number if the
     /// request ranks before its arrival.
     fn admit(
         &mut self,
@@ -153,10 +153,9 @@ impl<T> Admission<'_, T> {
         let has_policy = self.supply.mirror().policy().is_some();
         let limits = self.supply.mirror().effective_limits(&acquire.terms.limits).clone();
         // A request that exceeds its own limit must not impose this limit on others.
-        let cost = acquire.terms.cost;
-        let niceness = acquire.terms.niceness;
-        if let Some(&limit) = limits.iter().find(|limit| limit.is_exceeded_for(cost, niceness)) {
-            return Err(Refusal::CostOverLimit { cost, limit, scope: None });
+        let need = acquire.terms.need();
+        if let Some(&limit) = limits.iter().find(|limit| need.is_refused_by(limit)) {
+            return Err(Refusal::by_limit(limit, need, None));
         }
         let differs = !self.supply.limiter().has_exactly(&limits);
         let too_many = |until: LedgerTime| Refusal::TooManyLimits {
@@ -182,8 +181,8 @@ impl<T> Admission<'_, T> {
         // first request with a new limit affects the other waiters.
         let is_new = differs && limits.iter().any(|limit| !limiter.is_declared(limit));
         self.supply.mirror_mut().declare_provisionally(&limits, now.ledger).map_err(too_many)?;
-        if let Some(limit) = self.supply.limiter().exceeded_for(cost, niceness) {
-            return Err(Refusal::CostOverLimit { cost, limit, scope: None });
+        if let Some(limit) = self.supply.limiter().refusing_limit(need) {
+            return Err(Refusal::by_limit(limit, need, None));
         }
         match acquire.patience {
             Patience::Endless | Patience::Deadline(_) | Patience::Defer(_) => {}

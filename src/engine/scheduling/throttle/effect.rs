@@ -9,7 +9,7 @@ use crate::model::grant::{ArrivalNumber, Attempt, Grant, RequestId, Sequence};
 use crate::model::label::Label;
 use crate::model::rate::RateLimit;
 use crate::model::scope::{ScopeName, Scoping};
-use crate::model::terms::Terms;
+use crate::model::terms::{Need, Terms};
 use crate::model::ticket::Ticket;
 use crate::scheduling::acquire_request::AcquireRequest;
 use crate::scheduling::attempts::Message;
@@ -173,6 +173,13 @@ pub enum Refusal {
         /// The scope that this concerns. `None` for the connection.
         scope: Option<ScopeName>,
     },
+    /// A limit counts tokens for which the request states no count.
+    MissingTokens {
+        /// The limit that cannot count the request.
+        limit: RateLimit,
+        /// The scope that this concerns. `None` for the connection.
+        scope: Option<ScopeName>,
+    },
     /// The queue of this connection is full, for the tenant of the request.
     QueueFull {
         /// The most waiters that the queue may have.
@@ -200,6 +207,17 @@ pub enum Refusal {
     AlreadyGranted,
     /// This owner does not own the connection any more.
     Moved,
+}
+
+impl Refusal {
+    /// The refusal by a limit that can never grant a request.
+    pub(super) const fn by_limit(limit: RateLimit, need: Need, scope: Option<ScopeName>) -> Self {
+        if need.unstated.contains(limit.dimension()) {
+            Self::MissingTokens { limit, scope }
+        } else {
+            Self::CostOverLimit { cost: need.cost, limit, scope }
+        }
+    }
 }
 
 /// The settings of an owner for each of its connections.

@@ -23,6 +23,7 @@ use crate::model::grant::{Charge, GrantNumber};
 use crate::model::hold::ConcurrencySlots;
 use crate::model::rate::{Limits, Niceness, RateLimit};
 use crate::model::reading::ReadingOutcome;
+use crate::model::terms::Need;
 
 /// The delivery bound is at least this many times the slowest recent delivery, so that a grant that
 /// is as slow again does not expire.
@@ -240,18 +241,11 @@ impl Mirror {
         self.policy.as_ref().unwrap_or(stated)
     }
 
-    /// A limit that can never have capacity for a request that states these limits. The stated
-    /// limits count even if they are not in force, because an operator's higher limit may have
-    /// admitted the request.
-    pub(super) fn exceeded_for(
-        &self,
-        stated: &Limits,
-        cost: Cost,
-        niceness: Niceness,
-    ) -> Option<RateLimit> {
+    /// A limit that can never grant a request that states these limits. The stated limits count
+    /// even if they are not in force, because an operator's limit may have admitted the request.
+    pub(super) fn refusing_limit(&self, stated: &Limits, need: Need) -> Option<RateLimit> {
         let mut own = self.effective_limits(stated).iter().copied();
-        own.find(|limit| limit.is_exceeded_for(cost, niceness))
-            .or_else(|| self.limiter.exceeded_for(cost, niceness))
+        own.find(|limit| need.is_refused_by(limit)).or_else(|| self.limiter.refusing_limit(need))
     }
 
     /// Applies the limits that a caller states, for all callers from now on. Fails if too many

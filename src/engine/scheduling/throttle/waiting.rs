@@ -377,7 +377,8 @@ impl<T> WaitingRequests<T> {
         }
     }
 
-    /// Refuses all waiters that cost more than a limit allows in a whole window.
+    /// Refuses all waiters that cost more than a limit allows in a whole window, or that lack a
+    /// count of tokens.
     pub(super) fn refuse_oversized(&mut self, limiter: &Limiter, effects: &mut Vec<Effect<T>>) {
         self.refuse_exceeding(|waiter| exceeded(limiter, waiter), effects);
     }
@@ -386,12 +387,8 @@ impl<T> WaitingRequests<T> {
     /// under an operator's higher limit.
     pub(super) fn refuse_over_own_limits(&mut self, effects: &mut Vec<Effect<T>>) {
         let exceeded = |waiter: &Waiter<T>| {
-            waiter
-                .terms
-                .limits
-                .iter()
-                .copied()
-                .find(|limit| limit.is_exceeded_for(waiter.terms.cost, waiter.terms.niceness))
+            let need = waiter.terms.need();
+            waiter.terms.limits.iter().copied().find(|limit| need.is_refused_by(limit))
         };
         self.refuse_exceeding(exceeded, effects);
     }
@@ -407,8 +404,7 @@ impl<T> WaitingRequests<T> {
         }
         for waiter in self.queue.drain_where(|waiter| exceeded(waiter).is_some()) {
             if let Some(limit) = exceeded(&waiter) {
-                let refusal =
-                    Refusal::CostOverLimit { cost: waiter.terms.cost, limit, scope: None };
+                let refusal = Refusal::by_limit(limit, waiter.terms.need(), None);
                 effects.push(Effect::Refuse { reply: waiter.reply, refusal });
             }
         }
@@ -482,5 +478,5 @@ fn deferral<T>(reply: T, retry_after: Duration, ticket: Ticket, blockage: Blocka
 }
 
 fn exceeded<T>(limiter: &Limiter, waiter: &Waiter<T>) -> Option<RateLimit> {
-    limiter.exceeded_for(waiter.terms.cost, waiter.terms.niceness)
+    limiter.refusing_limit(waiter.terms.need())
 }

@@ -99,13 +99,14 @@ pub(super) struct AcquireBody {
     #[cfg_attr(feature = "openapi", schemars(with = "String", length(max = 256)))]
     label: Option<String>,
     /// Estimated number of tokens, input and maximum output together. Default: the sum of
-    /// `inputTokens` and `outputTokens`, or 1 if neither is set.
+    /// `inputTokens` and `outputTokens`. A request is refused if a limit counts tokens that the
+    /// request does not state. 0 states all three counts.
     #[serde(default, deserialize_with = "optional")]
     tokens: Option<WholeNumber>,
-    /// Estimated number of input tokens, for limits on input tokens. Default: 1.
+    /// Estimated number of input tokens, required by limits on input tokens.
     #[serde(default, deserialize_with = "optional")]
     input_tokens: Option<WholeNumber>,
-    /// Maximum number of output tokens, for limits on output tokens. Default: 1.
+    /// Maximum number of output tokens, required by limits on output tokens.
     #[serde(default, deserialize_with = "optional")]
     output_tokens: Option<WholeNumber>,
     /// Id of the request: any text of 1 to 256 bytes of UTF-8, such as the id of a workflow, or a

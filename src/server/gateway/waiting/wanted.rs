@@ -84,6 +84,7 @@ impl Wanted {
                 is_look: false,
                 niceness: self.connection.niceness(),
                 cost: self.tokens.cost(self.units.into()),
+                unstated: self.tokens.unstated(),
                 limits: self.connection.limits().clone(),
                 scoping: self.scoping.clone(),
                 label: self.label.clone(),

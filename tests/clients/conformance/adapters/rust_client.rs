@@ -316,7 +316,7 @@ fn describe(error: &AcquireError) -> Value {
         fields["retry_after"] = retry_after.as_secs_f64().into();
     }
     fields["reason"] = Value::from(match error.without_scope() {
-        AcquireError::Invalid(_) => "BAD_INPUT",
+        AcquireError::Invalid(_) | AcquireError::MissingTokens { .. } => "BAD_INPUT",
         // `InvalidInput` has only the rules that this release knows.
         AcquireError::Refused { reason, .. } if reason == "BAD_INPUT" => "BAD_INPUT",
         AcquireError::CostOverLimit { .. } => "COST_OVER_LIMIT",

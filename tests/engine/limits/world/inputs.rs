@@ -95,6 +95,7 @@ impl World {
             terms: Terms {
                 retryable: false,
                 is_look: false,
+                unstated: Default::default(),
                 niceness: Niceness::new(niceness),
                 cost,
                 limits: limits.clone(),

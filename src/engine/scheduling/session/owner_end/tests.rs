@@ -30,6 +30,7 @@ fn acquire(epoch: Epoch) -> RoutedAcquire {
         terms: Terms {
             retryable: true,
             is_look: false,
+            unstated: Default::default(),
             niceness: Niceness::URGENT,
             cost: Cost::ONE,
             limits: Limits::new([RateLimit::new(1, Duration::from_secs(1)).unwrap()]).unwrap(),

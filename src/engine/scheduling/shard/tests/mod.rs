@@ -108,6 +108,7 @@ fn acquire_for<T>(reply: T, cost: Cost) -> Acquire<T> {
         terms: Terms {
             retryable: false,
             is_look: false,
+            unstated: Default::default(),
             niceness: crate::model::rate::Niceness::new(5),
             cost,
             limits: limits(),

@@ -6,6 +6,7 @@ use super::Lanes;
 use crate::base::time::LedgerTime;
 use crate::model::rate::RateLimit;
 use crate::model::scope::{Scope, Scoping};
+use crate::model::terms::Need;
 
 impl Lanes {
     /// The number of waiters of a request's tenant.
@@ -58,13 +59,12 @@ impl Lanes {
         let Some(mirror) = self.accounts.get_mut(id).map(|account| &mut account.mirror) else {
             return Ok(());
         };
-        let cost = scope.cost_of(acquire.terms.cost);
-        let niceness = acquire.terms.niceness;
+        let need = Need { cost: scope.cost_of(acquire.terms.cost), ..acquire.terms.need() };
         let name = || Some(scope.name().clone());
         let limits = mirror.effective_limits(scope.limits()).clone();
         // A request that exceeds its own limit must not impose this limit on others.
-        if let Some(&limit) = limits.iter().find(|limit| limit.is_exceeded_for(cost, niceness)) {
-            return Err(Refusal::CostOverLimit { cost, limit, scope: name() });
+        if let Some(&limit) = limits.iter().find(|limit| need.is_refused_by(limit)) {
+            return Err(Refusal::by_limit(limit, need, name()));
         }
         let differs = !mirror.limiter().has_exactly(&limits);
         if differs && mirror.limiter().has_outdated(&limits) {
@@ -80,10 +80,10 @@ impl Lanes {
             retry_after: until.saturating_since(now),
             scope: name(),
         })?;
-        let exceeded = mirror.limiter().exceeded_for(cost, niceness);
+        let refusing = mirror.limiter().refusing_limit(need);
         if differs {
             self.mark_dirty(id);
         }
-        exceeded.map_or(Ok(()), |limit| Err(Refusal::CostOverLimit { cost, limit, scope: name() }))
+        refusing.map_or(Ok(()), |limit| Err(Refusal::by_limit(limit, need, name())))
     }
 }

@@ -185,6 +185,7 @@ mod tests {
             let terms = Terms {
                 retryable: true,
                 is_look: false,
+                unstated: Default::default(),
                 niceness: Niceness::URGENT,
                 cost: Cost::ONE,
                 limits: limit(10).into(),

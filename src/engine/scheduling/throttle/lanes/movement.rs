@@ -13,6 +13,8 @@ use super::requests::{EntryId, JoinedGate, LaneId, State};
 use super::{Lanes, MAX_WORK_PER_STEP, StepContext, must_exist};
 use crate::accounting::limiter::{Availability, RETRY_IF_IMPOSSIBLE};
 use crate::base::time::LedgerTime;
+use crate::model::cost::UnstatedTokens;
+use crate::model::terms::Need;
 use crate::scheduling::queue::{Queue, SlabIndex};
 
 /// A constraint in one of the scopes of a lane.
@@ -347,7 +349,7 @@ impl Lanes {
         }
     }
 
-    /// Refuses a contender whose cost can never fit a limit, and returns true in this case. A
+    /// Refuses a contender that a limit can never grant, and returns true in this case. A
     /// ticket holder cannot be answered, and becomes overdue instead.
     pub(super) fn refuse_oversized<T>(
         &mut self,
@@ -357,24 +359,21 @@ impl Lanes {
         let Some((entry, lane)) = self.requests.get(id) else { return false };
         let index = entry.state.index();
         let niceness = lane.niceness;
-        let stated =
-            index.and_then(|index| step.queue.waiter(index)).map(|waiter| &waiter.terms.limits);
+        let terms = index.and_then(|index| step.queue.waiter(index)).map(|waiter| &waiter.terms);
+        let stated = terms.map(|terms| &terms.limits);
+        let unstated = terms.map_or(UnstatedTokens::NONE, |terms| terms.need().unstated);
         let refusal = lane.accounts.iter().enumerate().find_map(|(account_index, member)| {
-            let cost = entry.cost_at(account_index);
+            let need = Need { cost: entry.cost_at(account_index), niceness, unstated };
             let scope = entry.scope(account_index);
             let (mirror, stated) = match scope {
                 Some(scope) => (&mut self.accounts.get_mut(member.account)?.mirror, scope.limits()),
                 None => (&mut *step.mirror, stated?),
             };
-            let limit = mirror.exceeded_for(stated, cost, niceness)?;
+            let limit = mirror.refusing_limit(stated, need)?;
             // The ledger may have refused this very cost, and the refusal must not delay other
             // requests.
             mirror.forget_refusal();
-            Some(Refusal::CostOverLimit {
-                cost,
-                limit,
-                scope: scope.map(|scope| scope.name().clone()),
-            })
+            Some(Refusal::by_limit(limit, need, scope.map(|scope| scope.name().clone())))
         });
         let Some(refusal) = refusal else { return false };
         let accounts: Vec<_> = lane.accounts.iter().map(|member| member.account).collect();

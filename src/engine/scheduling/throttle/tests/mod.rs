@@ -98,6 +98,7 @@ fn at_niceness(request: u128, niceness: u32) -> Acquire<u32> {
         terms: Terms {
             retryable: true,
             is_look: false,
+            unstated: Default::default(),
             niceness: Niceness::new(niceness),
             cost: Cost::ONE,
             limits: limits(&[(2, 10)]),

@@ -1,6 +1,7 @@
 //! Limits set by an operator, and pauses.
 
 use super::*;
+use crate::model::cost::{Dimension, TokenEstimate};
 
 fn set_policy(stated: &[(u32, u64)]) -> In {
     In::SetPolicy(Some(limits(stated)))
@@ -99,4 +100,25 @@ fn a_pause_without_an_end_needs_no_timer_and_keeps_the_order() {
         (1_000_001, In::Resume, &[demands(2)]),
         (1_000_001, charged(2), &[Release(2), Release(1)]),
     ]);
+}
+
+#[test]
+fn a_new_limit_on_tokens_refuses_waiters_without_an_estimate_but_no_look() {
+    let unestimated = |acquire: Acquire<u32>| {
+        acquire.with(|terms| terms.unstated = TokenEstimate::default().unstated())
+    };
+    let limit = bare(500, 10).counting(Dimension::Tokens);
+    let both = Limits::new([bare(2, 10), limit]).unwrap();
+    let of_caller = acquire(wait(3).with(|terms| terms.limits = both.clone()));
+    for adds_limit in [In::SetPolicy(Some(both.clone())), of_caller] {
+        let mut owner = full_owner();
+        owner.expect(&[
+            (1, acquire(unestimated(wait(1))), &[]),
+            (2, acquire(wait(2)), &[]),
+            (3, adds_limit, &[Refuse(1, Refusal::MissingTokens { limit, scope: None })]),
+        ]);
+        let look = Acquire { patience: Patience::Defer(Timestamp::ZERO), ..wait(4) };
+        let out = owner.step(4, acquire(unestimated(look).with(|terms| terms.is_look = true)));
+        assert!(matches!(out[..], [Refuse(4, Refusal::Deferred { .. })]), "{out:?}");
+    }
 }

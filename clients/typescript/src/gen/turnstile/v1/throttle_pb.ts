@@ -324,21 +324,22 @@ export type Acquire = Message<"turnstile.v1.Acquire"> & {
 
   /**
    * Estimated number of tokens, input and maximum output together; at most the count of each limit
-   * on tokens. Default: the sum of `input_tokens` and `output_tokens`, or 1 if neither is set.
+   * on tokens. Default: the sum of `input_tokens` and `output_tokens`. A request is refused if a
+   * limit counts tokens that the request does not state. 0 states all three counts.
    *
    * @generated from field: optional uint32 tokens = 6;
    */
   tokens?: number | undefined;
 
   /**
-   * Estimated number of input tokens, for limits on input tokens. Default: 1.
+   * Estimated number of input tokens, required by limits on input tokens.
    *
    * @generated from field: optional uint32 input_tokens = 10;
    */
   inputTokens?: number | undefined;
 
   /**
-   * Maximum number of output tokens, for limits on output tokens. Default: 1.
+   * Maximum number of output tokens, required by limits on output tokens.
    *
    * @generated from field: optional uint32 output_tokens = 11;
    */
