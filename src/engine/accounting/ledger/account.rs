@@ -87,6 +87,9 @@ impl Account {
         if level >= Level::of_call_reports() {
             self.limiter.count_by_call();
         }
+        if level >= Level::of_closest_merges() {
+            self.limiter.merge_closest();
+        }
     }
 
     /// Charges as much of the demand as all limits have capacity for, unless the connection is

@@ -117,6 +117,12 @@ impl Level {
         Self::of(Format::new(19))
     }
 
+    /// The level from which a limiter with too many limits merges the two closest limits.
+    #[must_use]
+    pub fn of_closest_merges() -> Self {
+        Self::of(Format::new(20))
+    }
+
     /// The level with this number, but at least [`Level::FIRST`].
     #[must_use]
     pub fn new(number: u32) -> Self {

@@ -10,27 +10,6 @@ impl LimitEntry {
     }
 }
 
-/// Replaces a limit that is not among `declared` by a stricter one of the same kind, which then
-/// applies for as long as either would. Returns `None` if there is no such pair.
-///
-/// The limit that was declared last is merged into the nearest stricter limit. If the strictest
-/// limit absorbed the others, a caller whose count keeps growing would renew that limit for ever.
-fn merge_two(entries: &mut Vec<LimitEntry>, declared: &Limits) -> Option<()> {
-    let nearest_stricter = |looser: &LimitEntry| {
-        let stricter = entries.iter().filter(|entry| entry.limit.is_stricter_than(&looser.limit));
-        stricter.map(|entry| entry.limit).max()
-    };
-    let others = entries.iter().filter(|entry| !declared.contains(&entry.limit));
-    let pairs =
-        others.filter_map(|entry| Some((entry.declared_at, entry.limit, nearest_stricter(entry)?)));
-    let (declared_at, looser, stricter) = pairs.max()?;
-    entries.retain(|entry| entry.limit != looser);
-    let kept = entries.iter_mut().find(|entry| entry.limit == stricter)?;
-    kept.declared_at = kept.declared_at.max(declared_at);
-    kept.is_provisional = false;
-    Some(())
-}
-
 impl Limiter {
     /// Declares `limits` at `now`. A limit expires if it is not declared again within its own
     /// window.
@@ -93,7 +72,7 @@ impl Limiter {
         if count > MAX_LIMITS {
             entries.extend(self.entries.iter().filter(|entry| applies(entry)).cloned());
             while entries.len() > MAX_LIMITS {
-                merge_two(&mut entries, limits).ok_or(first_expiry)?;
+                self.merge_two(&mut entries, limits).ok_or(first_expiry)?;
             }
         } else {
             entries.extend(std::mem::take(&mut self.entries).into_iter().filter(applies));

@@ -39,6 +39,7 @@ mod history;
 mod holds;
 mod leaky_bucket;
 mod limit_state;
+mod merge;
 mod periods;
 mod prefetch;
 mod quota;
@@ -155,6 +156,9 @@ pub struct Limiter {
     /// See [`Limiter::count_by_call`].
     #[cfg_attr(feature = "serde", serde(default, with = "Since::<19>"))]
     counts_by_call: bool,
+    /// See [`Limiter::merge_closest`].
+    #[cfg_attr(feature = "serde", serde(default, with = "Since::<20>"))]
+    merges_closest: bool,
 }
 
 impl Limiter {

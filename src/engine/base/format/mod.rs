@@ -31,7 +31,7 @@ pub struct Format(u8);
 
 /// Each format with the first release that wrote it, oldest first. Two builds were released as
 /// 0.1.0.
-const RELEASES: [(Format, &str); 13] = [
+const RELEASES: [(Format, &str); 14] = [
     (Format(3), "0.1.0 (ed96f4a)"),
     (Format(8), "0.1.0 (758cafa)"),
     (Format(9), "0.2.0"),
@@ -45,6 +45,7 @@ const RELEASES: [(Format, &str); 13] = [
     (Format(17), "0.3.0"),
     (Format(18), "0.4.0"),
     (Format(19), "0.5.0"),
+    (Format(20), "0.6.0"),
 ];
 
 impl Format {

@@ -215,7 +215,8 @@ impl RateLimit {
         let unreserved = |limit: &Self| limit.request_count.get() - limit.headroom().reserve;
         let headroom = Headroom { reserve: other.headroom().reserve, ..self.headroom() };
         let headroom = PackedHeadroom::of(headroom);
-        self.request_count < other.request_count
+        self != other
+            && self.request_count <= other.request_count
             && unreserved(self) <= unreserved(other)
             && self.issuer == other.issuer
             && Self { request_count: other.request_count, headroom, ..*self } == *other

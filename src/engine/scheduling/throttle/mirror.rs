@@ -54,6 +54,7 @@ impl Mirror {
         // An account from a stored log gets these rules only with its next change.
         limiter.use_newest_rules();
         limiter.count_by_call();
+        limiter.merge_closest();
         Self {
             trackers: BudgetTrackers::of(&limiter),
             limiter,

@@ -93,6 +93,7 @@ fn too_many_limits_are_refused_until_the_first_expires() {
 fn merging_limiter() -> Limiter {
     let mut limiter = Limiter::default();
     limiter.count_by_call();
+    limiter.merge_closest();
     limiter
 }
 
@@ -117,6 +118,34 @@ fn computed_counts_are_merged_and_none_is_exceeded_within_its_window() {
             assert!(limiter.limits().count() <= crate::model::rate::MAX_LIMITS);
         }
     }
+}
+
+#[test]
+fn one_low_count_among_computed_counts_expires_after_its_window() {
+    let scattered = |call: u32| 400 + call * call % 201 * 7919 % 201;
+    let falling = |call: u32| 600 - call % 200;
+    let growing = |call: u32| 400 + call % 200;
+    for count_of in [scattered, falling, growing] {
+        let mut limiter = merging_limiter();
+        for call in 0..2_000 {
+            let now = at(u64::from(call) * 20);
+            let count = if call == 10 { 4 } else { count_of(call) };
+            limiter.declare_limits(&limits(&[(count, 2)]), now).unwrap();
+            let in_force = limiter.available(now).units;
+            assert_eq!(in_force < 400, (10..110).contains(&call), "{in_force} at call {call}");
+        }
+    }
+}
+
+#[test]
+fn a_log_of_level_12_replays_with_its_own_merges() {
+    let mut limiter = Limiter::default();
+    limiter.count_by_call();
+    for (call, count) in (0..).zip([4, 600, 599, 598, 597, 596, 595, 594, 593]) {
+        limiter.declare_limits(&limits(&[(count, 2)]), at(call * 100)).unwrap();
+    }
+    let counts: Vec<u32> = limiter.limits().map(|limit| limit.request_count().get()).collect();
+    assert_eq!(counts, [4, 593, 595, 596, 597, 598, 599, 600]);
 }
 
 #[test]
