@@ -171,7 +171,10 @@ fn charge(patterns: &[&str], times: u64) {
     ledger.apply(JOINED_AT, &entry(1, LedgerCommand::Join { incarnation, shards, seen }));
     for pattern in patterns {
         let pattern = LimitPattern::new("slack", pattern).unwrap();
-        ledger.apply(JOINED_AT, &entry(1, LedgerCommand::SetLimits { pattern, limits: limits() }));
+        ledger.apply(
+            JOINED_AT,
+            &entry(1, LedgerCommand::SetLimits { pattern, limits: limits(), is_partial: false }),
+        );
     }
     for number in 1..=times {
         let outcomes = ledger.apply(LogIndex(number + 1), &entry(number + 1, propose(number)));

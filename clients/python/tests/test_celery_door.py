@@ -102,7 +102,7 @@ def jobs(services, request, name):
     jobs.store.delete("events")
     yield jobs
     # The tasks of a test that has failed must not keep their slots.
-    jobs.operate("limits", "set", f"celery/{name}", "--limit", "1000/1s")
+    jobs.operate("limits", "set", f"celery/{name}", "--limit", "1000/1s", "--replace-all")
     jobs.operate("resume", f"celery/{name}")
     for run in jobs.events("run"):
         jobs.open_gate(run["id"])
@@ -146,11 +146,11 @@ def test_an_urgent_task_begins_although_its_connection_has_its_share(jobs, clien
     jobs.settle(name, backlog)
     urgent = jobs.send("steps", connection, headers={"turnstile_niceness": 0})
     jobs.until_waiting(name, urgent)
-    jobs.operate("limits", "set", f"celery/{name}", "--limit", "1/h")
+    jobs.operate("limits", "set", f"celery/{name}", "--limit", "1/h", "--replace-all")
     jobs.operate("resume", f"celery/{name}")
     jobs.finish(urgent)
     assert [call["id"] for call in jobs.events("call")] == [urgent]
-    jobs.operate("limits", "set", f"celery/{name}", "--limit", "100/h")
+    jobs.operate("limits", "set", f"celery/{name}", "--limit", "100/h", "--replace-all")
     jobs.finish(*backlog)
 
 
@@ -234,7 +234,7 @@ def test_a_warm_shutdown_lets_a_waiting_task_finish(jobs, client, name):
 @only("threads")
 def test_with_strict_order_tasks_take_turns_in_their_slots(jobs, name):
     connection = limited(name)
-    jobs.operate("limits", "set", f"celery/{name}", "--limit", "1/1s")
+    jobs.operate("limits", "set", f"celery/{name}", "--limit", "1/1s", "--replace-all")
     jobs.operate("pause", f"celery/{name}")
     tasks = []
     for _ in range(3):

@@ -17,7 +17,7 @@ use crate::engine::accounting::limiter::Share;
 use crate::engine::model::grant::NodeId;
 use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::pattern::LimitPattern;
-use crate::engine::model::rate::Limits;
+use crate::engine::model::policy::Policy;
 use crate::engine::scheduling::shard::ClientShares;
 use crate::engine::scheduling::shard::{
     ConnectionReport, PauseStatus, ScopeReport, ScopesReport, WaiterReport,
@@ -270,12 +270,12 @@ fn details(
     owner: NodeId,
     report: &ConnectionReport,
     owner_name: Option<&str>,
-    policy: Option<&(LimitPattern, Limits)>,
+    policy: Option<&(LimitPattern, Policy)>,
 ) -> String {
     let set = match policy {
-        Some((pattern, limits)) => {
+        Some((pattern, policy)) => {
             let pattern = printable(&pattern.to_string());
-            format!("{}, set by an operator for {pattern}", list_of(limits))
+            format!("{}, set by an operator for {pattern}", list_of(&policy.limits))
         }
         None => "stated by its callers".to_owned(),
     };

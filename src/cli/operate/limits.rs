@@ -12,6 +12,7 @@ use crate::cli::admin::{
 use crate::cli::table::{Row, table};
 use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::pattern::LimitPattern;
+use crate::engine::model::policy::Policy;
 use crate::engine::model::rate::{Limits, RateLimit};
 use crate::wire::admin::{parse_policy, to_pattern, to_policy};
 use crate::wire::fields::{parse_limit, to_key};
@@ -48,6 +49,9 @@ pub(crate) struct SetArgs {
     pattern: PatternArgs,
     #[command(flatten)]
     limits: LimitsArgs,
+    /// Replace all limits of callers and their headroom, not only those of the same kind and window
+    #[arg(long)]
+    replace_all: bool,
     /// Only `upstreams set` has this flag. Here it gets an error with the remedy.
     #[arg(long, hide = true, value_parser = no_follow)]
     #[arg(num_args = 0, default_missing_value = "true")]
@@ -110,9 +114,8 @@ pub(crate) async fn run(command: LimitsCommand) -> Result<(), CommandError> {
 async fn set(args: SetArgs) -> Result<(), CommandError> {
     let nodes = args.nodes.resolve()?;
     let pattern = args.pattern.into_pattern();
-    let limits = args.limits.limits()?;
-    let policy = to_policy(&pattern, &limits);
-    let request = v1::SetLimitsRequest { policy: Some(policy) };
+    let policy = Policy { limits: args.limits.limits()?, is_partial: !args.replace_all };
+    let request = v1::SetLimitsRequest { policy: Some(to_policy(&pattern, &policy)) };
     let set = call_first_available(&nodes, request, async |channel, request| {
         AdminServiceClient::new(channel).set_limits(request).await
     });
@@ -125,7 +128,7 @@ async fn set(args: SetArgs) -> Result<(), CommandError> {
     } else {
         let before = if set.has_replaced { ", replacing the previous limits" } else { "" };
         let reach = reach_of(&set, &pattern);
-        format!("{} may take {}{before}\n{reach}", name(&pattern), list_of(&limits))
+        format!("{} may take {}{before}\n{reach}", name(&pattern), list_of(&policy.limits))
     })
 }
 
@@ -157,8 +160,8 @@ async fn get(args: ConnectionArgs) -> Result<(), CommandError> {
     admin::write(&if args.json {
         admin::json_line(&JsonPolicy::from(&policy))?
     } else {
-        let (pattern, limits) = policy;
-        format!("{}, set for {}\n", list_of(&limits), name(&pattern))
+        let (pattern, policy) = policy;
+        format!("{}, set for {}\n", describe(&policy), name(&pattern))
     })
 }
 
@@ -176,12 +179,12 @@ async fn list(args: ListArgs) -> Result<(), CommandError> {
 }
 
 /// The policies as a table. It has a column for scopes only if a pattern has one.
-fn policy_table(policies: &[(LimitPattern, Limits)]) -> String {
-    let cells = policies.iter().map(|(pattern, limits)| {
+fn policy_table(policies: &[(LimitPattern, Policy)]) -> String {
+    let cells = policies.iter().map(|(pattern, policy)| {
         let key: &ConnectionKey = pattern.borrow();
         // In quotes, because a scope may be named like the dash of a row without one.
         let scope = key.scope().map_or_else(|| "-".to_owned(), |scope| format!("{scope:?}"));
-        [printable(&key.without_scope().to_string()), printable(&scope), list_of(limits)]
+        [printable(&key.without_scope().to_string()), printable(&scope), describe(policy)]
     });
     if policies.iter().any(|(pattern, _)| pattern.scope().is_some()) {
         return table(
@@ -198,7 +201,7 @@ fn policy_table(policies: &[(LimitPattern, Limits)]) -> String {
 async fn pages(
     nodes: &Nodes,
     platform: String,
-) -> Result<Vec<(LimitPattern, Limits)>, CommandError> {
+) -> Result<Vec<(LimitPattern, Policy)>, CommandError> {
     let mut policies = Vec::new();
     let mut request = v1::ListLimitsRequest { platform, page_size: 0, page_token: String::new() };
     loop {
@@ -233,6 +236,12 @@ async fn delete(args: DeleteArgs) -> Result<(), CommandError> {
 
 fn name(pattern: &LimitPattern) -> String {
     printable(&pattern.to_string())
+}
+
+/// The limits of a policy, with a mark if the policy replaces all limits of callers.
+fn describe(policy: &Policy) -> String {
+    let extent = if policy.is_partial { "" } else { " (replaces all)" };
+    format!("{}{extent}", list_of(&policy.limits))
 }
 
 pub(super) fn list_of(limits: &Limits) -> String {

@@ -4,9 +4,10 @@ use super::connections::NoAnswer;
 use super::{Admin, AdminError};
 use crate::clock;
 use crate::consensus::committer::CommitError;
-use crate::engine::accounting::ledger::{Command, CommandOutcome, Reach};
+use crate::engine::accounting::ledger::{Command, CommandOutcome, ListedPolicy, Reach};
 use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::pattern::LimitPattern;
+use crate::engine::model::policy::Policy;
 use crate::engine::model::rate::Limits;
 use crate::engine::model::warnings;
 use crate::events;
@@ -25,21 +26,44 @@ pub(super) struct Committed {
 }
 
 impl Admin {
-    /// Sets the limits of all connections or scopes that match `pattern`, from now on and instead
-    /// of those that callers configure. Waiting requests keep their positions, and earlier grants
-    /// still count. Returns whether this has replaced other limits of the same pattern.
+    /// Sets limits for all connections or scopes that match `pattern`. Each limit replaces the
+    /// callers' limits of the same kind and window, and keeps their headroom unless it has its own.
+    /// Waiting requests keep their positions, and earlier grants still count. Returns whether this
+    /// has replaced other limits of the same pattern.
     ///
     /// # Errors
-    /// When there are too many patterns, the cluster does not answer, or the node has stopped.
+    /// When there are too many patterns, a node of release 0.5.0 may still run, the cluster does
+    /// not answer, or the node has stopped.
     pub async fn set_limits(
         &self,
         pattern: LimitPattern,
         limits: Limits,
     ) -> Result<bool, AdminError> {
+        self.set_policy(pattern, Policy::partial(limits)).await
+    }
+
+    /// As [`Admin::set_limits`], but replaces all limits that callers state, and their headroom.
+    ///
+    /// # Errors
+    /// When there are too many patterns, the cluster does not answer, or the node has stopped.
+    pub async fn replace_all_limits(
+        &self,
+        pattern: LimitPattern,
+        limits: Limits,
+    ) -> Result<bool, AdminError> {
+        self.set_policy(pattern, Policy::replacing_all(limits)).await
+    }
+
+    #[doc(hidden)]
+    pub async fn set_policy(
+        &self,
+        pattern: LimitPattern,
+        Policy { limits, is_partial }: Policy,
+    ) -> Result<bool, AdminError> {
         for warning in warnings::of_policy(&pattern, &limits) {
             events::warn!(warning = printable(&warning), "a policy may not do what was meant");
         }
-        let command = Command::SetLimits { pattern, limits };
+        let command = Command::SetLimits { pattern, limits, is_partial };
         #[expect(clippy::wildcard_enum_match_arm, reason = "other commands have these outcomes")]
         match self.commit_for(Audience::Replicas, &command).await?.outcome {
             CommandOutcome::LimitsSet { has_replaced } => Ok(has_replaced),
@@ -80,6 +104,15 @@ impl Admin {
         &self,
         key: &ConnectionKey,
     ) -> Result<Option<(LimitPattern, Limits)>, AdminError> {
+        Ok(self.policy(key).await?.map(|(pattern, policy)| (pattern, policy.limits)))
+    }
+
+    /// As [`Admin::limits`], with the whole policy.
+    #[doc(hidden)]
+    pub async fn policy(
+        &self,
+        key: &ConnectionKey,
+    ) -> Result<Option<(LimitPattern, Policy)>, AdminError> {
         Ok(self.policies(AdminQuery::EffectiveLimits(key.clone())).await?.pop())
     }
 
@@ -94,12 +127,27 @@ impl Admin {
         after: Option<LimitPattern>,
         at_most: usize,
     ) -> Result<Vec<(LimitPattern, Limits)>, AdminError> {
+        let policies = self.list_policies(platform, after, at_most).await?;
+        Ok(policies.into_iter().map(|(pattern, policy)| (pattern, policy.limits)).collect())
+    }
+
+    /// As [`Admin::list_limits`], with the whole policies.
+    #[doc(hidden)]
+    pub async fn list_policies(
+        &self,
+        platform: Option<&str>,
+        after: Option<LimitPattern>,
+        at_most: usize,
+    ) -> Result<Vec<(LimitPattern, Policy)>, AdminError> {
         self.policies(AdminQuery::Policies(platform.map(str::to_owned), after, at_most)).await
     }
 
-    async fn policies(&self, query: AdminQuery) -> Result<Vec<(LimitPattern, Limits)>, AdminError> {
+    async fn policies(&self, query: AdminQuery) -> Result<Vec<(LimitPattern, Policy)>, AdminError> {
         match self.query_replica(query).await {
-            Ok(AdminReply::Policies(policies)) => Ok(policies),
+            Ok(AdminReply::Policies(policies)) => Ok(policies
+                .into_iter()
+                .map(|ListedPolicy(pattern, policy)| (pattern, policy))
+                .collect()),
             Ok(_) => Ok(Vec::new()),
             Err(NoAnswer) => Err(AdminError::NoQuorum { waited: CLUSTER_TIMEOUT }),
         }

@@ -21,14 +21,13 @@ use crate::consensus::state_machine::LedgerReader;
 use crate::consensus::timeline::Timeline;
 use crate::engine::accounting::allocation::ResourceSettings;
 use crate::engine::accounting::ledger::{
-    ColdStart, ExportPage, ExportRequest, FilesStatus, Fingerprint, Reach,
+    ColdStart, ExportPage, ExportRequest, FilesStatus, Fingerprint, ListedPolicy, Reach,
 };
 use crate::engine::accounting::limiter::Limiter;
 use crate::engine::base::format::Since;
 use crate::engine::base::time::LedgerTime;
 use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::pattern::LimitPattern;
-use crate::engine::model::rate::Limits;
 use crate::engine::scheduling::shard::{ConnectionReport, HolderReport, QueuePage, QueueReport};
 
 /// A query that each node answers for itself.
@@ -77,7 +76,7 @@ pub(crate) enum AdminQuery {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum AdminReply {
     Connections(Vec<ConnectionReport>),
-    Policies(Vec<(LimitPattern, Limits)>),
+    Policies(Vec<ListedPolicy>),
     Allocation(AllocationReply),
     Resources(Vec<(ConnectionKey, ResourceSettings)>),
     #[serde(serialize_with = "Since::<10>::variant", deserialize_with = "Since::<10>::deserialize")]
@@ -159,7 +158,7 @@ impl AdminResponder {
                 AdminReply::Policies(
                     found
                         .take(at_most)
-                        .map(|(pattern, limits)| (pattern.clone(), limits.clone()))
+                        .map(|(pattern, policy)| ListedPolicy(pattern.clone(), policy.clone()))
                         .collect(),
                 )
             }
@@ -197,8 +196,8 @@ impl AdminResponder {
                 let policies = self.ledger.policies();
                 let policy = policies
                     .borrow()
-                    .effective_limits(&key)
-                    .map(|(pattern, limits)| (pattern.clone(), limits.clone()));
+                    .effective_policy(&key)
+                    .map(|(pattern, policy)| ListedPolicy(pattern.clone(), policy.clone()));
                 AdminReply::Policies(policy.into_iter().collect())
             }
         }
@@ -262,8 +261,8 @@ impl AdminResponder {
         let (limiter, _) = self.ledger.limiter(key);
         let mut limiter = limiter.ok()?;
         let policies = Arc::clone(&self.ledger.policies().borrow());
-        if let Some((_, limits)) = policies.effective_limits(key) {
-            limiter.replace_limits(limits, now);
+        if let Some((_, policy)) = policies.effective_policy(key) {
+            limiter.apply_policy(policy, now);
             if let Some(calendar) = policies.calendar() {
                 limiter.follow(calendar);
             }

@@ -20,7 +20,8 @@ use super::v1;
 use crate::engine::model::grant::NodeId;
 use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::pattern::LimitPattern;
-use crate::engine::model::rate::{Limits, RateLimit};
+use crate::engine::model::policy::Policy;
+use crate::engine::model::rate::RateLimit;
 use crate::engine::model::scope::ScopeName;
 use crate::engine::scheduling::shard::ClientShares;
 use crate::engine::scheduling::shard::{
@@ -73,31 +74,51 @@ pub fn to_pattern(pattern: &LimitPattern) -> v1::LimitPattern {
     v1::LimitPattern { platform, connection, scope }
 }
 
-/// Parses a required policy: a pattern and its limits.
+/// Parses a required policy of a response or an export: a pattern and its limits.
 ///
 /// # Errors
 /// Names the first invalid field.
 pub fn parse_policy(
     field: &str,
     message: Option<v1::LimitPolicy>,
-) -> Result<(LimitPattern, Limits), BadField> {
+) -> Result<(LimitPattern, Policy), BadField> {
     let message = message.ok_or_else(|| BadField::missing(field))?;
     let parts = || {
-        Ok((parse_pattern("pattern", message.pattern)?, parse_limits("limits", &message.limits)?))
+        let pattern = parse_pattern("pattern", message.pattern)?;
+        let limits = parse_limits("limits", &message.limits)?;
+        // Every policy of a release before 0.6.0 replaces all limits.
+        Ok((pattern, Policy { limits, is_partial: message.replace_all == Some(false) }))
     };
     parts().map_err(|bad: BadField| bad.within(field))
 }
 
-/// Converts a policy for a request.
-pub fn to_policy(pattern: &LimitPattern, limits: &Limits) -> v1::LimitPolicy {
-    v1::LimitPolicy { pattern: Some(to_pattern(pattern)), limits: to_limits(limits) }
+/// Parses the policy that an operator sets, which is partial by default.
+///
+/// # Errors
+/// Names the first invalid field.
+pub fn parse_set_limits(request: v1::SetLimitsRequest) -> Result<(LimitPattern, Policy), BadField> {
+    let mut message = request.policy;
+    if let Some(policy) = &mut message {
+        policy.replace_all.get_or_insert(false);
+    }
+    parse_policy("policy", message)
+}
+
+/// Converts a policy for a request or an export.
+pub fn to_policy(pattern: &LimitPattern, policy: &Policy) -> v1::LimitPolicy {
+    v1::LimitPolicy {
+        pattern: Some(to_pattern(pattern)),
+        limits: to_limits(&policy.limits),
+        replace_all: Some(!policy.is_partial),
+    }
 }
 
 /// Converts a policy for a response: see [`to_shown_limit`].
-pub fn to_shown_policy(pattern: &LimitPattern, limits: &Limits) -> v1::LimitPolicy {
+pub fn to_shown_policy(pattern: &LimitPattern, policy: &Policy) -> v1::LimitPolicy {
     v1::LimitPolicy {
         pattern: Some(to_pattern(pattern)),
-        limits: limits.iter().map(to_shown_limit).collect(),
+        limits: policy.limits.iter().map(to_shown_limit).collect(),
+        replace_all: Some(!policy.is_partial),
     }
 }
 
@@ -351,21 +372,21 @@ fn parse_page_token(token: &str) -> Option<LimitPattern> {
 }
 
 pub fn to_list_limits_response(
-    policies: Vec<(LimitPattern, Limits)>,
+    policies: Vec<(LimitPattern, Policy)>,
     size: usize,
 ) -> v1::ListLimitsResponse {
     let next_page_token = next_page_token(&policies, size).unwrap_or_default();
     v1::ListLimitsResponse {
         policies: policies
             .into_iter()
-            .map(|(pattern, limits)| to_shown_policy(&pattern, &limits))
+            .map(|(pattern, policy)| to_shown_policy(&pattern, &policy))
             .collect(),
         next_page_token,
     }
 }
 
 /// Returns the token for the page after this one, or `None` if this is the last page.
-pub fn next_page_token(policies: &[(LimitPattern, Limits)], size: usize) -> Option<String> {
+pub fn next_page_token(policies: &[(LimitPattern, Policy)], size: usize) -> Option<String> {
     let name = |part| utf8_percent_encode(part, NON_ALPHANUMERIC);
     let (last, _) = policies.last().filter(|_| policies.len() >= size)?;
     let scope = last.scope().map(|scope| format!("/{}", name(scope))).unwrap_or_default();

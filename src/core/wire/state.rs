@@ -26,6 +26,7 @@ use crate::engine::accounting::limiter::{
 };
 use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::pattern::LimitPattern;
+use crate::engine::model::policy::Policy;
 use crate::engine::model::rate::{Issuer, MAX_LIMITS};
 
 /// Release 0.2.0 exports every longer remaining time as this one.
@@ -74,8 +75,8 @@ pub fn parse_entry(
             return parse_charges(charges).map_err(|bad| bad.within("charges"));
         }
         Entry::Limits(policy) => {
-            let (pattern, limits) = parse_policy("limits", Some(policy))?;
-            Setting::Limits(pattern, limits)
+            let (pattern, policy) = parse_policy("limits", Some(policy))?;
+            Setting::Limits(pattern, policy.limits, policy.is_partial)
         }
         Entry::Allocation(sharing) => {
             parse_allocation(sharing).map_err(|bad| bad.within("allocation"))?
@@ -128,7 +129,7 @@ pub fn parse_charges(message: v1::ConnectionCharges) -> Result<StateEntry, BadFi
     let key = parse_scoped_key("key", message.key)?;
     let count = message.limits.len();
     // Limits that an operator has replaced keep their charges, too. One more may carry the holds.
-    let most = 2 * MAX_LIMITS + 1;
+    let most = 3 * MAX_LIMITS + 1;
     if !(1..=most).contains(&count) {
         return Err(BadField::new("limits", format!("has {count} limits: must have 1 to {most}")));
     }
@@ -233,7 +234,10 @@ pub fn to_entry_with_key(entry: &StateEntry) -> Result<v1::StateEntry, BadField>
 
 fn to_setting(setting: &Setting) -> Result<Entry, BadField> {
     Ok(match setting {
-        Setting::Limits(pattern, limits) => Entry::Limits(super::admin::to_policy(pattern, limits)),
+        Setting::Limits(pattern, limits, is_partial) => {
+            let policy = Policy { limits: limits.clone(), is_partial: *is_partial };
+            Entry::Limits(super::admin::to_policy(pattern, &policy))
+        }
         Setting::Sharing(key, settings) => {
             let (sharing, static_rate) = to_sharing(settings.sharing);
             let named = SHARING.into_iter().find(|(_, known)| *known == sharing);

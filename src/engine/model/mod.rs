@@ -17,6 +17,7 @@ pub(crate) mod key_map;
 pub mod label;
 mod niceness;
 pub mod pattern;
+pub mod policy;
 pub mod rate;
 pub mod reading;
 #[cfg(feature = "request-ids")]

@@ -119,6 +119,9 @@ pub struct LimitsLine {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "optional")]
     scope: Option<String>,
     rate_limits: Vec<JsonLimit>,
+    /// A line without this field replaces all limits, as in the exports of previous releases.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_partial: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_declared: bool,
 }
@@ -221,7 +224,15 @@ impl Line {
                 let scope = scope_of(scope);
                 let limits = fields::parse_limits("limits", &policy.limits)?;
                 let rate_limits = limits.iter().map(JsonLimit::from).collect();
-                Self::Limits(LimitsLine { platform, connection, scope, rate_limits, is_declared })
+                let is_partial = policy.replace_all == Some(false);
+                Self::Limits(LimitsLine {
+                    platform,
+                    connection,
+                    scope,
+                    rate_limits,
+                    is_partial,
+                    is_declared,
+                })
             }
             Entry::Allocation(message) => {
                 let (platform, connection, _) = names(message.key)?;
@@ -325,7 +336,7 @@ impl LimitsLine {
         let limits = Limits::new(parsed.collect::<Result<Vec<_>, _>>()?);
         let limits = to_limits(&limits.map_err(|invalid| BadField::new("rateLimits", invalid))?);
         let pattern = Some(to_pattern(&LimitPattern::of(&names)));
-        Ok(Entry::Limits(v1::LimitPolicy { pattern, limits }))
+        Ok(Entry::Limits(v1::LimitPolicy { pattern, limits, replace_all: Some(!self.is_partial) }))
     }
 }
 

@@ -162,9 +162,9 @@ impl Export {
             self.charged_scopes += usize::from(!key.scope.is_empty());
         }
         if let Some(Entry::Limits(policy)) = &message.entry
-            && let Ok((pattern, limits)) = parse_policy("limits", Some(policy.clone()))
+            && let Ok((pattern, policy)) = parse_policy("limits", Some(policy.clone()))
         {
-            self.warnings.extend(warnings::of_policy(&pattern, &limits));
+            self.warnings.extend(warnings::of_policy(&pattern, &policy.limits));
         }
         match message.entry {
             Some(Entry::Charges(_)) => self.charges.push(&message),

@@ -74,6 +74,6 @@ pub(super) fn parse(name: &str, value: Value) -> Result<Vec<Setting>, BadField> 
         parse_resource_limit(&message).map_err(|bad| bad.within(&own))?;
     let pattern = LimitPattern::new(key.platform(), key.connection());
     let pattern = pattern.map_err(|invalid| BadField::new(own, invalid))?;
-    let limits = limits.map(|limits| Setting::Limits(pattern, limits));
+    let limits = limits.map(|limits| Setting::Limits(pattern, limits, false));
     Ok(limits.into_iter().chain([Setting::Sharing(key, settings)]).collect())
 }

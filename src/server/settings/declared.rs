@@ -73,7 +73,7 @@ impl Reader {
             self.warnings.extend(warnings);
         }
         for (setting, _) in all.values() {
-            if let Setting::Limits(pattern, limits) = setting {
+            if let Setting::Limits(pattern, limits, _) = setting {
                 self.warnings.extend(
                     warnings::of_policy(pattern, limits).iter().map(|warning| printable(warning)),
                 );

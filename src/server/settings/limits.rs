@@ -42,7 +42,7 @@ fn parse_policy(own: &str, names: &ConnectionKey, value: Value) -> Result<Settin
     } else {
         parse_limits(own, value)?
     };
-    Ok(Setting::Limits(LimitPattern::of(names), limits))
+    Ok(Setting::Limits(LimitPattern::of(names), limits, false))
 }
 
 /// Parses the limits of a connection. `own` is their path.

@@ -74,5 +74,9 @@ def test_a_quota_of_an_operator_grants_under_a_leader_of_the_release(processes, 
     )
     number = path.rsplit("/", 1)[1]
     quota = {"rateLimits": [{"requestCount": 9, "per": "day", "timeZone": "UTC"}]}
+    status, refusal = today.request("PUT", f"/v1/limits/jobs/{number}", quota)
+    assert (status, refusal["reason"]) == (409, "UPGRADE_NEEDED")
+    assert "--replace-all" in refusal["detail"]
+    quota["replaceAll"] = True
     assert today.request("PUT", f"/v1/limits/jobs/{number}", quota)[0] in {200, 201}
     wait_until(lambda: ask(today, number).get("permit"), what="a grant")

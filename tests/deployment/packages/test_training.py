@@ -17,7 +17,7 @@ def test_the_training_reaches_scopes_and_the_gateway():
         # Only the gateway calls the second one. A long window keeps the calls in sight.
         accounts = [("load/scoped", "--scope", "all"), ("load/http",)]
         for account in accounts:
-            run("limits", "set", *account, "--limit", "1000000/1h")
+            run("limits", "set", *account, "--limit", "1000000/1h", "--replace-all")
         training = ROOT / "deploy/packages/training.sh"
         subprocess.run([training, BINARY, node.address, "1"], check=True)
         for account in accounts:

@@ -121,7 +121,7 @@ impl Oracle {
             Command::Calendar(_) => panic!("no limit is a quota here"),
             Command::Restore(_) => panic!("nothing is migrated here"),
             Command::Declare(_) | Command::Import(_) => panic!("no file is read here"),
-            Command::SetLimits { pattern, limits } => {
+            Command::SetLimits { pattern, limits, .. } => {
                 let others = self.policies.len();
                 self.policies.retain(|(other, _)| other != pattern);
                 let has_replaced = self.policies.len() < others;

@@ -36,7 +36,7 @@ impl World {
             // Goes on after the last one: an earlier command may still be on its way.
             if let Some(command) = command {
                 self.tell(None, || match &command {
-                    Command::SetLimits { pattern, limits } => {
+                    Command::SetLimits { pattern, limits, .. } => {
                         let limits: Vec<_> = limits.iter().map(RateLimit::to_string).collect();
                         format!("an operator limits {pattern} to {}", limits.join(" and "))
                     }
@@ -77,7 +77,7 @@ impl World {
             follow.map_or(halved(limit), |follow| halved(limit).following(follow).unwrap())
         });
         let limits = Limits::new(limits).unwrap();
-        Command::SetLimits { pattern, limits }
+        Command::SetLimits { pattern, limits, is_partial: false }
     }
 
     /// A command that deletes one of the limits that are still set.

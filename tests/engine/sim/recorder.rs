@@ -304,7 +304,7 @@ impl Recorder {
 
     fn track_policies(&mut self, command: &Command) {
         let (pattern, policy) = match command {
-            Command::SetLimits { pattern, limits } => (pattern, Some(limits.clone())),
+            Command::SetLimits { pattern, limits, .. } => (pattern, Some(limits.clone())),
             Command::DeleteLimits { pattern } => (pattern, None),
             _ => return,
         };

@@ -116,7 +116,7 @@ async fn limits_are_listed_beyond_the_first_page() {
             scope: String::new(),
         };
         let limits = vec![v1::RateLimit { request_count: 1, window, ..v1::RateLimit::default() }];
-        let policy = Some(v1::LimitPolicy { pattern: Some(pattern), limits });
+        let policy = Some(v1::LimitPolicy { pattern: Some(pattern), limits, replace_all: None });
         client.set_limits(v1::SetLimitsRequest { policy }).await.unwrap();
     }
     let listed = node.json(&["limits", "list", "--json"])["limits"].take();

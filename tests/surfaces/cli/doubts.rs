@@ -60,11 +60,13 @@ fn a_new_policy_tells_what_it_matches_and_replaces() {
     for call in ["p/a1 --limit 5/1h", "p/a2 --limit 5/1h --limit 90/1d", "p/b --limit 7/1h"] {
         outputs(&node, &format!("try {call}"));
     }
-    let (told, warning) = outputs(&node, "limits set p/a* --limit 50:concurrent");
+    let (told, _) = outputs(&node, "limits set p/a* --limit 50:concurrent");
+    assert!(told.ends_with("it matches 2 known connections\n"), "{told}");
+    let (told, _) = outputs(&node, "limits set p/a* --limit 50:concurrent --replace-all");
     let replaced = "5 per 3600s, 90 per 86400s";
     let reach = format!("it matches 2 known connections, and replaces the callers' {replaced}\n");
     assert!(told.ends_with(&reach), "{told}");
-    assert!(warning.contains(&format!("no limit like the callers' {replaced}")), "{warning}");
+    assert!(outputs(&node, "limits get p/a1").0.contains("(replaces all)"));
 
     let set = node.json(&["limits", "set", "p/b", "--limit", "9/1h", "--json"]);
     let replaced = &set["replacedLimits"][0]["requestCount"];

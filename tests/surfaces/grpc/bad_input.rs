@@ -229,7 +229,7 @@ async fn invalid_admin_requests_are_refused_with_the_field() {
         })
     };
     let set_limits = |pattern, limits: &[v1::RateLimit]| v1::SetLimitsRequest {
-        policy: Some(v1::LimitPolicy { pattern, limits: limits.to_vec() }),
+        policy: Some(v1::LimitPolicy { pattern, limits: limits.to_vec(), replace_all: None }),
     };
     for (request, field) in [
         (v1::SetLimitsRequest { policy: None }, "policy"),

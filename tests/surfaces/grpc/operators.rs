@@ -24,6 +24,7 @@ fn pattern(connection: &str) -> Option<v1::LimitPattern> {
 /// Sets a limit of `count` an hour. Returns whether it has replaced another.
 async fn set_limit(admin: &mut Admin, connection: &str, count: u32) -> bool {
     let policy = v1::LimitPolicy {
+        replace_all: None,
         pattern: pattern(connection),
         limits: acquire("any", count, HOUR).limits,
     };

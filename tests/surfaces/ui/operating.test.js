@@ -131,6 +131,12 @@ test("a change of a scope leaves its connection alone", async (t, open) => {
   await page.getByRole("dialog").waitFor({ state: "detached" });
   assert.equal((await get(node, "/v1/connections/slack/acme")).isPaused, false);
   assert.deepEqual((await get(node, "/v1/limits")).limits, [
-    { platform: "slack", connection: "acme", scope: "user/ada", rateLimits: [HOURLY] },
+    {
+      platform: "slack",
+      connection: "acme",
+      scope: "user/ada",
+      rateLimits: [HOURLY],
+      isPartial: true,
+    },
   ]);
 });

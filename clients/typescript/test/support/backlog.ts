@@ -53,7 +53,8 @@ export class Operator {
   /** Sets a limit that no test reaches. */
   async raise({ platform, connection }: ConnectionWithLimit): Promise<void> {
     const pattern = `${platform}/${connection}`;
-    await run(TURNSTILE, ["limits", "set", pattern, "--limit", "1000/h", "--node", this.address]);
+    const limit = ["--limit", "1000/h", "--replace-all"];
+    await run(TURNSTILE, ["limits", "set", pattern, ...limit, "--node", this.address]);
   }
 
   /** Frees all slots, as the end of a window does. */

@@ -42,9 +42,9 @@ pub(super) fn examine(
 ) -> v1::LedgerExamination {
     let until = machine_now() + TIME_LIMIT;
     let mut scan = Scan::default();
-    for (pattern, limits) in policies.iter() {
+    for (pattern, policy) in policies.iter() {
         scan.found.policies += 1;
-        for limit in limits.iter() {
+        for limit in &policy.limits {
             scan.add_limit(limit, pattern);
         }
     }

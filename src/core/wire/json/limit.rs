@@ -15,7 +15,8 @@ use crate::engine::model::calendar::Period;
 use crate::engine::model::cost::Dimension;
 use crate::engine::model::headroom::Headroom;
 use crate::engine::model::pattern::LimitPattern;
-use crate::engine::model::rate::{Limits, Niceness, RateLimit};
+use crate::engine::model::policy::Policy;
+use crate::engine::model::rate::{Niceness, RateLimit};
 use crate::wire::fields::{BadField, parse_limit};
 use crate::wire::limit::{KindFields, OptionFields, parse_dimension};
 use crate::wire::throttle::MAX_WAIT;
@@ -165,6 +166,10 @@ pub struct JsonPolicy {
     scope: Option<String>,
     /// The limits of each connection or scope that matches.
     rate_limits: Vec<JsonLimit>,
+    /// True if each limit replaces only the callers' limits of its kind and window. Not set if
+    /// these limits replace all limits that callers state.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_partial: bool,
 }
 
 /// One page of policies.
@@ -324,13 +329,14 @@ impl From<&RateLimit> for JsonLimit {
     }
 }
 
-impl From<&(LimitPattern, Limits)> for JsonPolicy {
-    fn from((pattern, limits): &(LimitPattern, Limits)) -> Self {
+impl From<&(LimitPattern, Policy)> for JsonPolicy {
+    fn from((pattern, policy): &(LimitPattern, Policy)) -> Self {
         Self {
             platform: pattern.platform().to_owned(),
             connection: pattern.connection().to_owned(),
             scope: pattern.scope().map(str::to_owned),
-            rate_limits: limits.iter().map(JsonLimit::from).collect(),
+            rate_limits: policy.limits.iter().map(JsonLimit::from).collect(),
+            is_partial: policy.is_partial,
         }
     }
 }

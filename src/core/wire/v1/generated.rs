@@ -2346,6 +2346,11 @@ pub struct LimitPolicy {
     /// Limits of each connection that the pattern matches, 1 to 8.
     #[prost(message, repeated, tag = "2")]
     pub limits: ::prost::alloc::vec::Vec<RateLimit>,
+    /// True if these limits replace all limits that callers state. False if each replaces only the
+    /// callers' limits of its kind and window, and keeps their headroom unless it has its own. Default
+    /// in SetLimits: false. In a response or an export, a missing value means true.
+    #[prost(bool, optional, tag = "3")]
+    pub replace_all: ::core::option::Option<bool>,
 }
 /// Request of AdminService.SetLimits.
 #[derive(Clone, PartialEq, ::prost::Message)]

@@ -18,6 +18,7 @@ use crate::model::calendar::Calendar;
 use crate::model::cost::{Cost, Dimension};
 use crate::model::grant::{Charge, Incarnation};
 use crate::model::key::ConnectionKey;
+use crate::model::policy::Policy;
 use crate::model::rate::{Limits, Niceness};
 
 /// The retry delay for a demand that waits for an event instead of a time: for a concurrency slot,
@@ -27,8 +28,8 @@ pub(super) const RETRY_AFTER_EVENT: Duration = Duration::from_millis(100);
 /// The rules that apply to a connection in addition to the limits that its callers state.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Rules<'a> {
-    /// Replaces the limits of callers.
-    pub(super) policy: Option<&'a Limits>,
+    /// Replaces some or all limits of callers.
+    pub(super) policy: Option<&'a Policy>,
     pub(super) calendar: Option<&'a Calendar>,
     pub(super) cold_start: Option<ColdStart>,
 }
@@ -39,8 +40,13 @@ impl<'a> Rules<'a> {
         policies: &'a Policies,
         cold_start: Option<ColdStart>,
     ) -> Self {
-        let policy = policies.effective_limits(key).map(|(_, limits)| limits);
+        let policy = policies.effective_policy(key).map(|(_, policy)| policy);
         Self { policy, calendar: policies.calendar().map(|calendar| &**calendar), cold_start }
+    }
+
+    /// Whether a charge declares limits of its callers.
+    pub(super) fn keeps_stated_limits(self) -> bool {
+        self.policy.is_none_or(|policy| policy.is_partial)
     }
 }
 
@@ -93,7 +99,7 @@ impl Account {
     }
 
     /// Charges as much of the demand as all limits have capacity for, unless the connection is
-    /// paused. A policy replaces the limits of the demand.
+    /// paused. A policy replaces some or all limits of the demand.
     pub(super) fn charge(
         &mut self,
         owner: Incarnation,
@@ -112,8 +118,8 @@ impl Account {
         if let Some(at) = self.capacity_at(stamp, demand.least, demand.class) {
             return Verdict::NotBefore { stamp, at };
         }
-        if rules.policy.is_none()
-            && let Err(at) = self.limiter.declare_limits(&demand.limits, stamp)
+        if rules.keeps_stated_limits()
+            && let Err(at) = self.limiter.declare_under(rules.policy, &demand.limits, stamp)
         {
             return Verdict::NotBefore { stamp, at };
         }
@@ -123,7 +129,7 @@ impl Account {
         Verdict::Charged { stamp, cost }
     }
 
-    /// Applies the policy, or else the limits of a demand, and the cold-start wait. Fails with the
+    /// Applies the policy, the limits of a demand, and the cold-start wait. Fails with the
     /// time to try again if nothing can be charged, whatever the capacity.
     #[inline]
     pub(super) fn prepare(
@@ -135,10 +141,7 @@ impl Account {
         if let Some(leases) = &mut self.leases {
             leases.end_expired(stamp, &mut self.limiter);
         }
-        match policy {
-            Some(policy) => self.limiter.replace_limits(policy, stamp),
-            None => self.limiter.declare_provisionally(limits, stamp)?,
-        }
+        self.limiter.prepare_under(policy, limits, stamp)?;
         if let Some(calendar) = calendar {
             self.limiter.follow(calendar);
         }

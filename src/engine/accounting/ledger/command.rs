@@ -92,13 +92,16 @@ pub enum Command {
         /// A level that all replicas know.
         to: Level,
     },
-    /// Sets a policy: these limits replace the limits of callers for all connections that match
-    /// the pattern.
+    /// Sets a policy: these limits replace limits of callers for all connections that match the
+    /// pattern.
     SetLimits {
         /// The connections that the policy applies to.
         pattern: LimitPattern,
         /// The limits of the policy.
         limits: Limits,
+        /// See [`Policy::is_partial`](crate::model::policy::Policy::is_partial).
+        #[cfg_attr(feature = "serde", serde(with = "Since::<20>"))]
+        is_partial: bool,
     },
     /// Deletes the policy with exactly this pattern. Its limits still apply for one window, beside
     /// the limits that replace them.
@@ -192,7 +195,10 @@ impl Command {
                 Action::Adjust(_) | Action::Lease(_) => continue,
             };
             let mut add_all = |key: &ConnectionKey, stated: &Limits| {
-                for limit in policies.effective_limits(key).map_or(stated, |(_, set)| set) {
+                let policy = policies.effective_policy(key).map(|(_, policy)| policy);
+                let is_kept = |limit: &&RateLimit| policy.is_none_or(|set| !set.replaces(limit));
+                let set = policy.into_iter().flat_map(|policy| &policy.limits);
+                for limit in set.chain(stated.iter().filter(is_kept)) {
                     add(limit);
                 }
             };

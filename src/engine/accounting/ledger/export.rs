@@ -105,7 +105,9 @@ impl LedgerSnapshot {
         let policies = &self.head.policies;
         // In the order of their subjects.
         let all = (policies.iter())
-            .map(|(pattern, limits)| Setting::Limits(pattern.clone(), limits.clone()))
+            .map(|(pattern, policy)| {
+                Setting::Limits(pattern.clone(), policy.limits.clone(), policy.is_partial)
+            })
             .chain(
                 policies.resources().map(|(key, sharing)| Setting::Sharing(key.clone(), sharing)),
             )
@@ -246,7 +248,7 @@ impl StateEntry {
                 of_key(key) + limits.sum::<usize>()
             }
             Self::Setting { setting, .. } => match setting {
-                Setting::Limits(pattern, limits) => {
+                Setting::Limits(pattern, limits, _) => {
                     of_key(std::borrow::Borrow::borrow(pattern)) + limits.iter().len() * PART
                 }
                 Setting::Sharing(key, _) | Setting::Pause(key, _) => of_key(key),

@@ -46,7 +46,11 @@ mod tests {
         let incarnation = Incarnation { node: NodeId::new(1), run: NonZeroU64::MIN };
         let join = Command::Join { incarnation, shards: ShardCount::MIN, seen: Epoch::default() };
         let limits = Limits::new([RateLimit::new(1, Duration::from_secs(1)).unwrap()]).unwrap();
-        let set = Command::SetLimits { pattern: LimitPattern::new("slack", "a").unwrap(), limits };
+        let set = Command::SetLimits {
+            pattern: LimitPattern::new("slack", "a").unwrap(),
+            limits,
+            is_partial: false,
+        };
         // In seconds: a wait that began 10 s ago, the successor's wait -> the resulting wait
         for (previous, cold_start, held_for) in
             [(0, 60, 60), (0, 0, 0), (30, 60, 60), (100, 60, 90)]

@@ -68,7 +68,7 @@ pub use self::import::Import;
 pub use self::leader_clock::LeaderClock;
 pub use self::level::{Level, UnknownLevel, UpgradeNeeded};
 pub use self::outcome::{AdjustmentOutcome, CommandOutcome, Merged, Verdict};
-pub use self::policies::{MAX_POLICIES, MAX_RESOURCES, Policies};
+pub use self::policies::{ListedPolicy, MAX_POLICIES, MAX_RESOURCES, Policies};
 pub use self::reach::Reach;
 pub use self::restore::Restore;
 pub use self::resumption::Extent;
@@ -95,6 +95,7 @@ use crate::base::fault::Fault;
 use crate::base::time::LedgerTime;
 use crate::model::grant::{Epoch, LogIndex, NodeId};
 use crate::model::key::ConnectionKey;
+use crate::model::policy::Policy;
 use crate::model::ring::Ring;
 
 /// The time between two ticks. The shorter interval applies while expired accounts are left,
@@ -180,9 +181,10 @@ impl Ledger {
                 self.level = self.level.max(*to);
                 CommandOutcome::LevelRaised { level: self.level }
             }
-            Command::SetLimits { pattern, limits } => {
+            Command::SetLimits { pattern, limits, is_partial } => {
                 self.disown(&Subject::Limits(pattern.clone()));
-                let set = self.policies.set(index, pattern, limits);
+                let policy = Policy { limits: limits.clone(), is_partial: *is_partial };
+                let set = self.policies.set(index, pattern, policy);
                 set.map_or_else(
                     |max| CommandOutcome::TooManyPolicies { max },
                     |has_replaced| CommandOutcome::LimitsSet { has_replaced },

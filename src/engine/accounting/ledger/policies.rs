@@ -1,4 +1,4 @@
-//! Policies: limits set by operators, which replace the limits that callers declare, and how
+//! Policies: limits set by operators, which replace limits that callers declare, and how
 //! clients share them. The calendar is kept with them, because owners follow it in the same way.
 
 use std::borrow::Borrow;
@@ -13,6 +13,7 @@ use crate::model::calendar::Calendar;
 use crate::model::grant::LogIndex;
 use crate::model::key::ConnectionKey;
 use crate::model::pattern::LimitPattern;
+use crate::model::policy::Policy;
 use crate::model::rate::Limits;
 
 /// The highest number of policies.
@@ -25,13 +26,36 @@ pub const MAX_RESOURCES: usize = 10_000;
 /// changes since it last read the policies.
 const MAX_REPAUSED: usize = 20_000;
 
-type Stored = (
-    LogIndex,
-    Vec<(LimitPattern, Limits)>,
-    Vec<(ConnectionKey, ResourceSettings)>,
-    Repaused,
-    Dated,
-);
+type Stored =
+    (LogIndex, Vec<ListedPolicy>, Vec<(ConnectionKey, ResourceSettings)>, Repaused, Dated);
+
+/// A pattern with its policy, as nodes store and send it. The layout extends that of a pair, which
+/// formats before 20 have in its place.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[cfg_attr(
+    feature = "serde",
+    derive(serde::Serialize, serde::Deserialize),
+    serde(from = "StoredPolicy", into = "StoredPolicy")
+)]
+pub struct ListedPolicy(pub LimitPattern, pub Policy);
+
+type StoredPolicy = (LimitPattern, Limits, IsPartial);
+
+/// The stored form of [`Policy::is_partial`].
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(transparent))]
+struct IsPartial(#[cfg_attr(feature = "serde", serde(with = "Since::<20>"))] bool);
+
+impl From<StoredPolicy> for ListedPolicy {
+    fn from((pattern, limits, IsPartial(is_partial)): StoredPolicy) -> Self {
+        Self(pattern, Policy { limits, is_partial })
+    }
+}
+
+impl From<ListedPolicy> for StoredPolicy {
+    fn from(ListedPolicy(pattern, policy): ListedPolicy) -> Self {
+        (pattern, policy.limits, IsPartial(policy.is_partial))
+    }
+}
 
 /// The stored form of [`Policies::repaused`].
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(transparent))]
@@ -53,11 +77,11 @@ struct Dated(#[cfg_attr(feature = "serde", serde(with = "Since::<13>"))] Option<
 pub struct Policies {
     /// The log entry that changed the policies last.
     changed_at: LogIndex,
-    all: PersistentMap<LimitPattern, Limits>,
+    all: PersistentMap<LimitPattern, Policy>,
     /// The policies whose pattern ends in a wildcard, by the prefix before it.
-    by_prefix: PersistentMap<Arc<str>, (LimitPattern, Limits)>,
+    by_prefix: PersistentMap<Arc<str>, (LimitPattern, Policy)>,
     /// The same for patterns with a scope.
-    by_scope_prefix: PersistentMap<Arc<str>, (LimitPattern, Limits)>,
+    by_scope_prefix: PersistentMap<Arc<str>, (LimitPattern, Policy)>,
     /// The patterns of connections that end in a wildcard and have policies for scopes, by the
     /// prefix before it. Each has the number of these policies.
     with_scopes: PersistentMap<Arc<str>, (LimitPattern, usize)>,
@@ -74,17 +98,23 @@ pub struct Policies {
 impl Eq for Policies {}
 
 impl Policies {
-    /// The policy that applies to a connection or a scope: the longest matching pattern, and its
-    /// limits. For a scope, the pattern of its connection counts first.
+    /// The pattern and the limits of [`Policies::effective_policy`].
     #[must_use]
     pub fn effective_limits(&self, key: &ConnectionKey) -> Option<(&LimitPattern, &Limits)> {
+        self.effective_policy(key).map(|(pattern, policy)| (pattern, &policy.limits))
+    }
+
+    /// The policy that applies to a connection or a scope, which has the longest matching pattern.
+    /// For a scope, the pattern of its connection counts first.
+    #[must_use]
+    pub fn effective_policy(&self, key: &ConnectionKey) -> Option<(&LimitPattern, &Policy)> {
         // A pattern with exactly this text is the longest that can match.
         let exact = self.all.get_key_value(key).filter(|(pattern, _)| pattern.prefix().is_none());
         if exact.is_some() || self.all.len() == 0 {
             return exact;
         }
         if key.scope().is_none() {
-            return longest_prefix(&self.by_prefix, key.text()).map(|(of, limits)| (of, limits));
+            return longest_prefix(&self.by_prefix, key.text()).map(|(of, policy)| (of, policy));
         }
         let scope = key.scope_name()?;
         let in_connections = |pattern: &ConnectionKey| self.of_scope(&pattern.with_scope(&scope));
@@ -102,21 +132,21 @@ impl Policies {
     }
 
     /// The policy with exactly this key of a scope, or else the one with its longest prefix.
-    fn of_scope(&self, key: &ConnectionKey) -> Option<(&LimitPattern, &Limits)> {
+    fn of_scope(&self, key: &ConnectionKey) -> Option<(&LimitPattern, &Policy)> {
         let exact = self.all.get_key_value(key).filter(|(pattern, _)| pattern.prefix().is_none());
         exact.or_else(|| {
-            longest_prefix(&self.by_scope_prefix, key.text()).map(|(of, limits)| (of, limits))
+            longest_prefix(&self.by_scope_prefix, key.text()).map(|(of, policy)| (of, policy))
         })
     }
 
-    /// The limits of exactly this pattern.
-    pub(super) fn get(&self, pattern: &LimitPattern) -> Option<&Limits> {
+    /// The policy of exactly this pattern.
+    pub(super) fn get(&self, pattern: &LimitPattern) -> Option<&Policy> {
         self.all.get(pattern)
     }
 
     /// All policies, in the order of their patterns.
-    pub fn iter(&self) -> impl Iterator<Item = (&LimitPattern, &Limits)> {
-        self.all.iter().map(|(pattern, limits)| (pattern, &**limits))
+    pub fn iter(&self) -> impl Iterator<Item = (&LimitPattern, &Policy)> {
+        self.all.iter().map(|(pattern, policy)| (pattern, &**policy))
     }
 
     /// The bounds of calendar periods, if any quota was ever used.
@@ -199,16 +229,16 @@ impl Policies {
         &mut self,
         at: LogIndex,
         pattern: &LimitPattern,
-        limits: &Limits,
+        policy: Policy,
     ) -> Result<bool, usize> {
         if self.all.len() >= MAX_POLICIES && self.all.get(pattern).is_none() {
             return Err(MAX_POLICIES);
         }
         self.changed_at = at;
         if let Some(beginning) = pattern.prefix() {
-            self.prefixes_of(pattern).insert(beginning.into(), (pattern.clone(), limits.clone()));
+            self.prefixes_of(pattern).insert(beginning.into(), (pattern.clone(), policy.clone()));
         }
-        let has_replaced = self.all.insert(pattern.clone(), limits.clone());
+        let has_replaced = self.all.insert(pattern.clone(), policy);
         if !has_replaced {
             self.count_with_scopes(pattern, 1);
         }
@@ -218,7 +248,7 @@ impl Policies {
     fn prefixes_of(
         &mut self,
         pattern: &LimitPattern,
-    ) -> &mut PersistentMap<Arc<str>, (LimitPattern, Limits)> {
+    ) -> &mut PersistentMap<Arc<str>, (LimitPattern, Policy)> {
         if pattern.scope().is_some() { &mut self.by_scope_prefix } else { &mut self.by_prefix }
     }
 
@@ -301,7 +331,10 @@ impl Ledger {
         self.disown(&Subject::Limits(pattern.clone()));
         self.disown(&Subject::Sharing(key.clone()));
         let set = match limits {
-            Some(limits) => self.policies.set(index, &pattern, limits).map(|_| ()),
+            Some(limits) => self
+                .policies
+                .set(index, &pattern, Policy::replacing_all(limits.clone()))
+                .map(|_| ()),
             None => {
                 self.policies.delete(index, &pattern);
                 Ok(())
@@ -324,9 +357,9 @@ impl From<Stored> for Policies {
         for (key, settings) in resources.into_iter().take(MAX_RESOURCES) {
             policies.resources.insert(key, settings);
         }
-        for (pattern, limits) in all.into_iter().take(MAX_POLICIES) {
+        for ListedPolicy(pattern, policy) in all.into_iter().take(MAX_POLICIES) {
             // This can't fail, because no more than `MAX_POLICIES` are taken.
-            policies.set(changed_at, &pattern, &limits).ok();
+            policies.set(changed_at, &pattern, policy).ok();
         }
         policies
     }
@@ -334,7 +367,8 @@ impl From<Stored> for Policies {
 
 impl From<Policies> for Stored {
     fn from(policies: Policies) -> Self {
-        let all = policies.iter().map(|(pattern, limits)| (pattern.clone(), limits.clone()));
+        let all =
+            policies.iter().map(|(pattern, policy)| ListedPolicy(pattern.clone(), policy.clone()));
         let resources = policies.resources().map(|(key, settings)| (key.clone(), settings));
         let repaused = policies.repaused.iter().map(|(key, at)| (key.clone(), **at));
         let repaused = Repaused(repaused.collect());
@@ -361,7 +395,9 @@ mod tests {
         };
         let mut policies = Policies::default();
         for pattern in ["a*", "* *", "* s/*", "a* s/1*", "a* t", "ab s/12", "ab* u*", "b* x"] {
-            policies.set(LogIndex(1), &LimitPattern::of(&key(pattern)), &limits).unwrap();
+            policies
+                .set(LogIndex(1), &LimitPattern::of(&key(pattern)), Policy::partial(limits.clone()))
+                .unwrap();
         }
         policies.delete(LogIndex(2), &LimitPattern::of(&key("b* x")));
         for (asked, expected) in [
@@ -396,7 +432,7 @@ mod tests {
         for (count, pattern) in (1..).zip(patterns) {
             let (platform, connection) = pattern.split_once(' ').unwrap();
             let pattern = LimitPattern::new(platform, connection).unwrap();
-            policies.set(LogIndex(count.into()), &pattern, &limits(count)).unwrap();
+            policies.set(LogIndex(count.into()), &pattern, Policy::partial(limits(count))).unwrap();
         }
         for (connection, expected) in [
             ("p x", Some("p/*")),

@@ -7,7 +7,7 @@ use super::account::Account;
 use super::snapshot::LedgerSnapshot;
 use crate::model::key::ConnectionKey;
 use crate::model::pattern::LimitPattern;
-use crate::model::rate::{Limits, RateLimit};
+use crate::model::rate::RateLimit;
 
 /// The most limits of one kind that are listed. Without a bound, each connection could add other
 /// limits.
@@ -24,13 +24,6 @@ pub struct Reach {
     pub replaced: Vec<RateLimit>,
 }
 
-impl Reach {
-    /// The replaced limits that count something which none of `limits` counts.
-    pub fn unmet_by<'a>(&'a self, limits: &'a Limits) -> impl Iterator<Item = &'a RateLimit> {
-        self.replaced.iter().filter(|old| !limits.iter().any(|new| is_same_kind(old, new)))
-    }
-}
-
 fn is_same_kind(one: &RateLimit, other: &RateLimit) -> bool {
     (one.is_concurrent(), one.dimension()) == (other.is_concurrent(), other.dimension())
 }
@@ -44,10 +37,12 @@ impl LedgerSnapshot {
         let mut replaced = BTreeSet::new();
         let mut visit = |key: &ConnectionKey, account: &Account| {
             matched += 1;
-            let applying = self.head.policies.effective_limits(key);
-            let Some((_, limits)) = applying.filter(|(of, _)| *of == pattern) else { return };
-            for stated in
-                account.limiter.stated(self.head.now).filter(|limit| !limits.contains(limit))
+            let applying = self.head.policies.effective_policy(key);
+            let Some((_, policy)) = applying.filter(|(of, _)| *of == pattern) else { return };
+            for stated in account
+                .limiter
+                .stated(self.head.now)
+                .filter(|limit| policy.replaces(limit) && !policy.limits.contains(limit))
             {
                 if replaced.iter().filter(|previous| is_same_kind(previous, &stated)).count()
                     < MAX_OF_A_KIND

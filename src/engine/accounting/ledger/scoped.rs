@@ -216,11 +216,11 @@ impl Ledger {
         let cost = tally.taken;
         let mut concurrency_slots = None;
         let mut is_violated = false;
-        let not_before = self.change_account(&part.key, |account, Rules { policy, .. }| {
+        let not_before = self.change_account(&part.key, |account, rules| {
             if cost != Cost::ZERO {
                 // This can't fail, because `prepare` has accepted these limits.
-                if policy.is_none() {
-                    account.limiter.declare_limits(limits, charge.stamp).ok();
+                if rules.keeps_stated_limits() {
+                    account.limiter.declare_under(rules.policy, limits, charge.stamp).ok();
                 }
                 account.commit(owner, charge, cost);
                 let count = u32::try_from(tally.calls).unwrap_or(u32::MAX);

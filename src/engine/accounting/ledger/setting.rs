@@ -4,9 +4,12 @@ use std::time::Duration;
 
 use super::{Ledger, RegisteredUpstream, UpstreamName};
 use crate::accounting::allocation::ResourceSettings;
+#[cfg(feature = "serde")]
+use crate::base::format::Since;
 use crate::model::grant::LogIndex;
 use crate::model::key::ConnectionKey;
 use crate::model::pattern::LimitPattern;
+use crate::model::policy::Policy;
 use crate::model::rate::Limits;
 
 /// A hash that identifies the settings of a file, or a part of an export.
@@ -18,8 +21,8 @@ pub struct Fingerprint(pub u128);
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Setting {
-    /// The limits of a pattern.
-    Limits(LimitPattern, Limits),
+    /// The limits of a pattern, and whether their policy is [partial](Policy::is_partial).
+    Limits(LimitPattern, Limits, #[cfg_attr(feature = "serde", serde(with = "Since::<20>"))] bool),
     /// How clients share the limits of a connection.
     Sharing(ConnectionKey, ResourceSettings),
     /// An upstream of the gateway. Its key is used if the name is new.
@@ -65,7 +68,7 @@ impl Setting {
     #[must_use]
     pub fn subject(&self) -> Subject {
         match self {
-            Self::Limits(pattern, _) => Subject::Limits(pattern.clone()),
+            Self::Limits(pattern, ..) => Subject::Limits(pattern.clone()),
             Self::Sharing(key, _) => Subject::Sharing(key.clone()),
             Self::Upstream(name, _) => Subject::Upstream(name.clone()),
             Self::Pause(key, _) => Subject::Pause(key.clone()),
@@ -86,7 +89,10 @@ impl Ledger {
     /// Whether the ledger has this value for the subject of a setting other than a pause.
     pub(super) fn has_stored(&self, setting: &Setting) -> bool {
         match setting {
-            Setting::Limits(pattern, limits) => self.policies.get(pattern) == Some(limits),
+            Setting::Limits(pattern, limits, is_partial) => self
+                .policies
+                .get(pattern)
+                .is_some_and(|policy| policy.limits == *limits && policy.is_partial == *is_partial),
             Setting::Sharing(key, settings) => self.policies.resource(key) == Some(*settings),
             Setting::Upstream(name, upstream) => (self.upstreams.get(name.as_str()))
                 .is_some_and(|stored| stored.definition == upstream.definition),
@@ -99,7 +105,10 @@ impl Ledger {
     /// pause's end counts.
     pub(super) fn store(&mut self, at: LogIndex, setting: &Setting) -> bool {
         match setting {
-            Setting::Limits(pattern, limits) => self.policies.set(at, pattern, limits).is_ok(),
+            Setting::Limits(pattern, limits, is_partial) => {
+                let policy = Policy { limits: limits.clone(), is_partial: *is_partial };
+                self.policies.set(at, pattern, policy).is_ok()
+            }
             Setting::Sharing(key, settings) => {
                 self.policies.set_resource(at, key, Some(*settings)).is_ok()
             }

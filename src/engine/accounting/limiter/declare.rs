@@ -19,6 +19,13 @@ impl Limiter {
     /// are merged. Returns when the first of the others may expire, and changes nothing.
     pub fn declare_limits(&mut self, limits: &Limits, now: LedgerTime) -> Result<(), LedgerTime> {
         self.declare_provisionally(limits, now)?;
+        self.confirm(limits, now);
+        Ok(())
+    }
+
+    /// Applies limits that were declared provisionally to all requests, for a window from `now`.
+    #[inline]
+    pub(super) fn confirm(&mut self, limits: &Limits, now: LedgerTime) {
         // Each of the limits has an entry now, and usually there is no other entry.
         let are_all = self.entries.len() == limits.iter().len();
         for entry in
@@ -27,7 +34,6 @@ impl Limiter {
             entry.declared_at = now;
             entry.is_provisional = false;
         }
-        Ok(())
     }
 
     /// Applies `limits` in addition to those in force until the next declaration. If the request
@@ -48,6 +54,16 @@ impl Limiter {
         if self.has_exactly(limits) && self.replaced.is_empty() {
             return Ok(());
         }
+        self.add_limits(limits, MAX_LIMITS, now)
+    }
+
+    /// Gives each of `limits` an entry and removes the expired entries. At most `max` entries stay.
+    pub(super) fn add_limits(
+        &mut self,
+        limits: &Limits,
+        max: usize,
+        now: LedgerTime,
+    ) -> Result<(), LedgerTime> {
         let is_declared = |limit: &RateLimit| limits.contains(limit);
         let applies = |entry: &LimitEntry| is_declared(&entry.limit) || entry.expires_at() > now;
         let others =
@@ -55,7 +71,7 @@ impl Limiter {
         let count = others.clone().count() + limits.iter().len();
         let first_expiry = others.map(LimitEntry::expires_at).min().unwrap_or(now);
         // A ledger of a previous level must refuse what its other replicas refuse.
-        if count > MAX_LIMITS && !self.counts_by_call {
+        if count > max && !self.counts_by_call {
             return Err(first_expiry);
         }
         let added = limits
@@ -69,9 +85,9 @@ impl Limiter {
             });
         let mut entries = Vec::with_capacity(count);
         entries.extend(added);
-        if count > MAX_LIMITS {
+        if count > max {
             entries.extend(self.entries.iter().filter(|entry| applies(entry)).cloned());
-            while entries.len() > MAX_LIMITS {
+            while entries.len() > max {
                 self.merge_two(&mut entries, limits).ok_or(first_expiry)?;
             }
         } else {
@@ -94,7 +110,7 @@ impl Limiter {
 
     /// Marks `limits` as coming from `issuer`, and ends the issuer's other limits. The ended limits
     /// keep their charges.
-    fn retire(&mut self, issuer: Issuer, limits: &Limits, now: LedgerTime) {
+    pub(super) fn retire(&mut self, issuer: Issuer, limits: &Limits, now: LedgerTime) {
         for entry in &mut self.entries {
             if let Some(limit) = limits.iter().find(|limit| **limit == entry.limit) {
                 entry.limit = *limit;
@@ -147,12 +163,18 @@ impl Limiter {
         }
         for entry in &mut self.entries {
             entry.is_operators = self.has_newest_rules;
+            entry.has_callers_headroom = false;
         }
     }
 
     /// Keeps the replaced limits and the `previous` limits until they expire, except for those in
     /// `limits`.
-    fn keep_replaced(&mut self, previous: Box<[LimitEntry]>, limits: &Limits, now: LedgerTime) {
+    pub(super) fn keep_replaced(
+        &mut self,
+        previous: Box<[LimitEntry]>,
+        limits: &Limits,
+        now: LedgerTime,
+    ) {
         let is_kept =
             |entry: &LimitEntry| !limits.contains(&entry.limit) && entry.expires_at() > now;
         // The limits that were replaced first are the callers' own.
@@ -187,6 +209,7 @@ impl Limiter {
             state,
             counts_since,
             is_operators,
+            has_callers_headroom: false,
             budget,
         }
     }

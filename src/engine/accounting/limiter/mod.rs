@@ -41,6 +41,7 @@ mod leaky_bucket;
 mod limit_state;
 mod merge;
 mod periods;
+mod policy;
 mod prefetch;
 mod quota;
 mod recent_charges;
@@ -112,6 +113,9 @@ struct LimitEntry {
     /// budget's count.
     #[cfg_attr(feature = "serde", serde(default, with = "Since::<17>"))]
     budget: Option<Box<Budget>>,
+    /// Whether this is an operator's limit whose headroom comes from callers.
+    #[cfg_attr(feature = "serde", serde(default, with = "Since::<20>"))]
+    has_callers_headroom: bool,
 }
 
 impl LimitEntry {
@@ -138,9 +142,9 @@ impl LimitEntry {
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Limiter {
     /// Sorted by limit, without duplicates, at most
-    /// [`MAX_LIMITS`](crate::model::rate::MAX_LIMITS).
+    /// [`MAX_LIMITS`](crate::model::rate::MAX_LIMITS) in addition to those of a partial policy.
     entries: Box<[LimitEntry]>,
-    /// The limits that an operator has replaced, with the same maximum as `entries`. These limits
+    /// The limits that an operator has replaced, at most `MAX_LIMITS`. These limits
     /// block nothing. They still count charges, because they apply again when the operator's limits
     /// are deleted.
     replaced: Box<[LimitEntry]>,

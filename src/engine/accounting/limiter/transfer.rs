@@ -282,6 +282,7 @@ impl LimitCharges {
         let mut entry = LimitEntry {
             counts_since: LedgerTime::ZERO,
             is_operators: false,
+            has_callers_headroom: false,
             limit: self.limit,
             declared_at: self.declared_at(now),
             is_provisional: false,

@@ -27,13 +27,24 @@ impl Limits {
     fn of_several_callers(
         limits: impl IntoIterator<Item = RateLimit>,
     ) -> Result<Self, InvalidInput> {
+        let limits = Self::unbounded(limits);
+        if limits.0.is_empty() || limits.0.len() > MAX_LIMITS {
+            return Err(InvalidInput::LimitCount { count: limits.0.len() });
+        }
+        Ok(limits)
+    }
+
+    /// Any number of limits. An operator's limits and those of callers may exceed [`MAX_LIMITS`]
+    /// together.
+    pub(crate) fn unbounded(limits: impl IntoIterator<Item = RateLimit>) -> Self {
         let mut limits: Vec<_> = limits.into_iter().collect();
         limits.sort_unstable();
         limits.dedup();
-        if limits.is_empty() || limits.len() > MAX_LIMITS {
-            return Err(InvalidInput::LimitCount { count: limits.len() });
-        }
-        Ok(Self(limits.into()))
+        Self(limits.into())
+    }
+
+    pub(crate) fn as_slice(&self) -> &[RateLimit] {
+        &self.0
     }
 
     /// No limits. Only a scope may have none.

@@ -117,7 +117,7 @@ impl<T> LoadedConnection<T> {
         self.policies_at = policies.changed_at();
         self.throttle.set_calendar(policies.calendar());
         self.throttle.apply_scope_policies(now, key, policies);
-        let policy = policies.effective_limits(key).map(|(_, limits)| limits);
+        let policy = policies.effective_policy(key).map(|(_, policy)| policy);
         if self.throttle.policy() != policy {
             self.throttle.set_policy(now, policy.cloned(), effects);
         }

@@ -13,7 +13,7 @@ use crate::accounting::limiter::Limiter;
 use crate::base::time::LedgerTime;
 use crate::model::grant::Epoch;
 use crate::model::key::ConnectionKey;
-use crate::model::rate::Limits;
+use crate::model::policy::Policy;
 use crate::model::scope::{Scope, Scoping};
 use crate::scheduling::throttle::{FailoverGrace, Now, Throttle};
 
@@ -124,8 +124,8 @@ impl Loader {
         (view.loaded() + before < self.max_keys.min(max_loaded)).then_some((limiter, copied_at))
     }
 
-    fn policy(&self, key: &ConnectionKey) -> Option<Limits> {
-        self.policies.effective_limits(key).map(|(_, limits)| limits.clone())
+    fn policy(&self, key: &ConnectionKey) -> Option<Policy> {
+        self.policies.effective_policy(key).map(|(_, policy)| policy.clone())
     }
 
     /// The changes that a copy lacks.

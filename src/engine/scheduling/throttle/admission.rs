@@ -149,9 +149,10 @@ impl<T> Admission<'_, T> {
             Some(ticket) => redeem(now, ticket, self.sequence)?,
             None => earlier.map_or(QueuePosition::LAST, |at| QueuePosition::of(at, now.ledger)),
         };
-        // Limits set by an operator replace those that callers state.
+        // Limits set by an operator replace some or all of those that callers state.
         let has_policy = self.supply.mirror().policy().is_some();
-        let limits = self.supply.mirror().effective_limits(&acquire.terms.limits).clone();
+        let stated = &acquire.terms.limits;
+        let limits = self.supply.mirror().effective_limits(stated).into_owned();
         // A request that exceeds its own limit must not impose this limit on others.
         let need = acquire.terms.need();
         if let Some(&limit) = limits.iter().find(|limit| need.is_refused_by(limit)) {
@@ -164,9 +165,9 @@ impl<T> Admission<'_, T> {
         };
         // The usual request changes no limit, and needs no estimate of its wait.
         if !differs && !matches!(acquire.patience, Patience::Never | Patience::MaxWait(_)) {
-            return self.supply.mirror_mut().declare_limits(&limits, now.ledger).map_err(too_many);
+            return self.supply.mirror_mut().declare_limits(stated, now.ledger).map_err(too_many);
         }
-        let replaces = differs && self.supply.limiter().has_outdated(&limits);
+        let replaces = differs && self.supply.mirror().has_outdated(stated);
         if replaces {
             self.supply.limits_replaced(now);
         }
@@ -180,7 +181,7 @@ impl<T> Admission<'_, T> {
         // During a deployment, callers may state two different sets of limits in turn. Only the
         // first request with a new limit affects the other waiters.
         let is_new = differs && limits.iter().any(|limit| !limiter.is_declared(limit));
-        self.supply.mirror_mut().declare_provisionally(&limits, now.ledger).map_err(too_many)?;
+        self.supply.mirror_mut().declare_provisionally(stated, now.ledger).map_err(too_many)?;
         if let Some(limit) = self.supply.limiter().refusing_limit(need) {
             return Err(Refusal::by_limit(limit, need, None));
         }
@@ -190,7 +191,7 @@ impl<T> Admission<'_, T> {
             Patience::Never => return self.check_slot_by(None, position, acquire),
             Patience::MaxWait(at) => self.check_slot_by(Some(at), position, acquire)?,
         }
-        self.supply.mirror_mut().declare_limits(&limits, now.ledger).map_err(too_many)?;
+        self.supply.mirror_mut().declare_limits(stated, now.ledger).map_err(too_many)?;
         if is_new {
             self.waiting.refuse_oversized(self.supply.limiter(), self.effects);
         }

@@ -94,7 +94,7 @@ fn demand_for_waiters<T>(
     for waiter in waiting.queue().iter().take(MAX_WAITERS_PER_PROPOSAL) {
         let Terms { cost, niceness: own, limits: ref stated, .. } = waiter.terms;
         let mut union = None;
-        if mirror.policy().is_none() && !limits.contains_all(stated) {
+        if !mirror.ignores_stated_limits() && !limits.contains_all(stated) {
             // Callers state different limits. All of these limits apply to the whole demand.
             let Ok(all) = limits.union(stated) else { break };
             if mirror.declare_provisionally(&all, now.ledger).is_err() {

@@ -438,10 +438,12 @@ fn expected_concurrency_slot(
 impl Stage<'_> {
     /// Where a limit of this account comes from.
     pub(super) fn origin_of(&self, limit: &RateLimit) -> LimitOrigin {
-        match self.mirror.policy() {
-            Some(_) => LimitOrigin::Operator,
-            None if self.limits.contains(limit) => LimitOrigin::Request,
-            None => LimitOrigin::OtherCaller,
+        if self.mirror.is_operators(limit) {
+            LimitOrigin::Operator
+        } else if self.limits.contains(limit) {
+            LimitOrigin::Request
+        } else {
+            LimitOrigin::OtherCaller
         }
     }
 

@@ -46,7 +46,7 @@ impl ChargedSlots {
     #[inline]
     pub(super) fn may_go_to<T>(&self, waiter: &Waiter<T>, mirror: &Mirror) -> bool {
         mirror.limiter().class_of(waiter.terms.niceness) <= self.class
-            && (mirror.policy().is_some() || self.limits.contains_all(&waiter.terms.limits))
+            && (mirror.ignores_stated_limits() || self.limits.contains_all(&waiter.terms.limits))
     }
 }
 

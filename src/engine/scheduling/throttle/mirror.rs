@@ -1,10 +1,11 @@
 //! What the owner knows of a connection's account in the ledger: a copy of its limiter, the limits
 //! of an operator, the pace, the calls whose readings are awaited, and the ledger's last refusal.
 //!
-//! Promises: the limits of an operator replace the limits that callers state. A change that may
+//! Promises: the limits of an operator replace limits that callers state. A change that may
 //! give the ledger capacity ends the last refusal, so that no waiter waits because of an outdated
 //! answer. The mirror never decides a charge, and only shows when a proposal is worthwhile.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,6 +22,7 @@ use crate::model::calendar::Calendar;
 use crate::model::cost::Cost;
 use crate::model::grant::{Charge, GrantNumber};
 use crate::model::hold::ConcurrencySlots;
+use crate::model::policy::Policy;
 use crate::model::rate::{Limits, Niceness, RateLimit};
 use crate::model::reading::ReadingOutcome;
 use crate::model::terms::Need;
@@ -36,7 +38,7 @@ pub(super) struct Mirror {
     pace: Pace,
     trackers: BudgetTrackers,
     /// Limits set by an operator.
-    policy: Option<Limits>,
+    policy: Option<Policy>,
     /// The ledger's calendar, if it has one.
     calendar: Option<Arc<Calendar>>,
     /// The ledger has no capacity before this time, even if the limiter has.
@@ -164,8 +166,24 @@ impl Mirror {
     }
 
     #[inline]
-    pub(super) const fn policy(&self) -> Option<&Limits> {
+    pub(super) const fn policy(&self) -> Option<&Policy> {
         self.policy.as_ref()
+    }
+
+    /// Whether a policy replaces all limits that callers state.
+    #[inline]
+    pub(super) fn ignores_stated_limits(&self) -> bool {
+        self.policy.as_ref().is_some_and(|policy| !policy.is_partial)
+    }
+
+    /// Whether an operator has set a limit that applies.
+    pub(super) fn is_operators(&self, limit: &RateLimit) -> bool {
+        self.policy.as_ref().is_some_and(|policy| policy.replaces(limit))
+    }
+
+    /// Whether `stated` replace other limits of their issuer.
+    pub(super) fn has_outdated(&self, stated: &Limits) -> bool {
+        !self.ignores_stated_limits() && self.limiter.has_outdated(stated)
     }
 
     pub(super) const fn calendar(&self) -> Option<&Arc<Calendar>> {
@@ -201,7 +219,7 @@ impl Mirror {
     }
 
     /// Sets the operator's limits. The limiter learns them when limits are declared next.
-    pub(super) fn adopt_policy(&mut self, policy: Option<Limits>) {
+    pub(super) fn adopt_policy(&mut self, policy: Option<Policy>) {
         if policy.is_none() {
             self.limiter.end_operators_limits();
         }
@@ -227,9 +245,9 @@ impl Mirror {
     }
 
     /// Replaces the operator's limits, and applies them immediately.
-    pub(super) fn set_policy(&mut self, now: LedgerTime, policy: Option<Limits>) {
+    pub(super) fn set_policy(&mut self, now: LedgerTime, policy: Option<Policy>) {
         if let Some(policy) = &policy {
-            self.limiter.replace_limits(policy, now);
+            self.limiter.apply_policy(policy, now);
         }
         self.adopt_policy(policy);
         self.apply_calendar();
@@ -238,15 +256,18 @@ impl Mirror {
 
     /// The limits that apply to a request that states `stated`.
     #[inline]
-    pub(super) fn effective_limits<'a>(&'a self, stated: &'a Limits) -> &'a Limits {
-        self.policy.as_ref().unwrap_or(stated)
+    pub(super) fn effective_limits<'a>(&'a self, stated: &'a Limits) -> Cow<'a, Limits> {
+        self.limiter.limits_under(self.policy.as_ref(), stated)
     }
 
     /// A limit that can never grant a request that states these limits. The stated limits count
     /// even if they are not in force, because an operator's limit may have admitted the request.
     pub(super) fn refusing_limit(&self, stated: &Limits, need: Need) -> Option<RateLimit> {
-        let mut own = self.effective_limits(stated).iter().copied();
-        own.find(|limit| need.is_refused_by(limit)).or_else(|| self.limiter.refusing_limit(need))
+        let own = self.effective_limits(stated);
+        own.iter()
+            .copied()
+            .find(|limit| need.is_refused_by(limit))
+            .or_else(|| self.limiter.refusing_limit(need))
     }
 
     /// Applies the limits that a caller states, for all callers from now on. Fails if too many
@@ -257,10 +278,7 @@ impl Mirror {
         limits: &Limits,
         now: LedgerTime,
     ) -> Result<(), LedgerTime> {
-        match &self.policy {
-            Some(policy) => self.limiter.replace_limits(policy, now),
-            None => self.limiter.declare_limits(limits, now)?,
-        }
+        self.limiter.declare_under(self.policy.as_ref(), limits, now)?;
         self.apply_calendar();
         Ok(())
     }
@@ -273,10 +291,7 @@ impl Mirror {
         limits: &Limits,
         now: LedgerTime,
     ) -> Result<(), LedgerTime> {
-        match &self.policy {
-            Some(policy) => self.limiter.replace_limits(policy, now),
-            None => self.limiter.declare_provisionally(limits, now)?,
-        }
+        self.limiter.prepare_under(self.policy.as_ref(), limits, now)?;
         self.apply_calendar();
         Ok(())
     }

@@ -79,7 +79,7 @@ impl<T> Throttle<T> {
             && waited <= limit.span().saturating_mul(2)
             && self.waiting.forecast(now, &self.supply).is_behind_backlog(niceness, limit);
         let details = CauseDetails {
-            origin: self.policy().map(|_| LimitOrigin::Operator),
+            origin: self.supply.mirror().is_operators(&limit).then_some(LimitOrigin::Operator),
             crowding: Some(Crowding::Backlog(niceness)),
         };
         let cause = Cause { limit: Some(limit), details, ..Cause::of(CauseKind::Limit) };

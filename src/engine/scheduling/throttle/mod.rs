@@ -134,7 +134,7 @@ use crate::base::time::{LedgerTime, Timestamp};
 use crate::model::calendar::Calendar;
 use crate::model::cost::Cost;
 use crate::model::grant::{CallReport, Charge, Grant, GrantNumber, RequestId, Sequence};
-use crate::model::rate::Limits;
+use crate::model::policy::Policy;
 use crate::model::scope::Scoping;
 use crate::model::ticket::Ticket;
 use crate::scheduling::queue::{Queue, QueuePosition, SlabIndex, Waiter};
@@ -175,7 +175,7 @@ impl<T> Throttle<T> {
 
     /// Sets the operator's limits of a new connection. `None` if there are none.
     #[must_use]
-    pub fn with_policy(mut self, policy: Option<Limits>) -> Self {
+    pub fn with_policy(mut self, policy: Option<Policy>) -> Self {
         self.supply.mirror_mut().adopt_policy(policy);
         self
     }
@@ -396,13 +396,14 @@ impl<T> Throttle<T> {
     ///
     /// Waiters keep their positions, but waiters that cost more than a new limit allows are
     /// refused. Call [`Throttle::poll`] next.
-    pub fn set_policy(&mut self, now: Now, policy: Option<Limits>, effects: &mut Vec<Effect<T>>) {
+    pub fn set_policy(&mut self, now: Now, policy: Option<Policy>, effects: &mut Vec<Effect<T>>) {
         let had_policy = self.policy().is_some();
         self.supply.set_policy(now, policy);
         if self.policy().is_some() {
             self.waiting.refuse_oversized(self.supply.limiter(), effects);
-        } else if had_policy {
-            self.waiting.refuse_over_own_limits(effects);
+        }
+        if had_policy && !self.supply.mirror().ignores_stated_limits() {
+            self.waiting.refuse_over_own_limits(self.supply.mirror(), effects);
         }
     }
 
@@ -511,7 +512,7 @@ impl<T> Throttle<T> {
 
     /// The limits set by an operator, if any.
     #[must_use]
-    pub const fn policy(&self) -> Option<&Limits> {
+    pub const fn policy(&self) -> Option<&Policy> {
         self.supply.mirror().policy()
     }
 

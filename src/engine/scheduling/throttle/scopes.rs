@@ -12,7 +12,8 @@ use crate::accounting::limiter::Limiter;
 use crate::base::time::{LedgerTime, Timestamp};
 use crate::model::grant::Sequence;
 use crate::model::key::ConnectionKey;
-use crate::model::rate::{Limits, Niceness};
+use crate::model::policy::Policy;
+use crate::model::rate::Niceness;
 use crate::model::scope::ScopeName;
 
 /// A scope that blocks requests.
@@ -83,7 +84,7 @@ impl<T> Throttle<T> {
         name: &ScopeName,
         limiter: Limiter,
         copied_at: LedgerTime,
-        policy: Option<Limits>,
+        policy: Option<Policy>,
     ) {
         let mut mirror = Mirror::new(limiter);
         mirror.adopt_policy(policy);

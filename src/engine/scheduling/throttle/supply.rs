@@ -26,6 +26,7 @@ use crate::base::time::{LedgerTime, Timestamp};
 use crate::model::cost::Cost;
 use crate::model::grant::{CallReport, Charge, GrantNumber};
 use crate::model::hold::HoldId;
+use crate::model::policy::Policy;
 use crate::model::rate::{Limits, Niceness};
 
 /// The slots of one connection, from their demand until their calls have started.
@@ -327,7 +328,7 @@ impl SlotSupply {
     }
 
     /// Replaces the operator's limits.
-    pub(super) fn set_policy(&mut self, now: Now, policy: Option<Limits>) {
+    pub(super) fn set_policy(&mut self, now: Now, policy: Option<Policy>) {
         self.return_prefetched(now.ledger);
         // The mirror may learn the new limits only from the next request.
         self.prefetched.forget_use();

@@ -9,6 +9,7 @@ use std::time::Duration;
 use super::deferral::{InheritedTurn, TOLERANCE_FOR_HOLDERS};
 use super::forecast::{Blockage, EstimateInput, Forecast};
 use super::lanes::{HolderId, Lanes, has_capacity};
+use super::mirror::Mirror;
 use super::overtaking::Overtaking;
 use super::supply::SlotSupply;
 use super::workers::{Workers, is_passed_over};
@@ -385,10 +386,11 @@ impl<T> WaitingRequests<T> {
 
     /// Refuses all waiters that cost more than their own limits allow. Such waiters were admitted
     /// under an operator's higher limit.
-    pub(super) fn refuse_over_own_limits(&mut self, effects: &mut Vec<Effect<T>>) {
+    pub(super) fn refuse_over_own_limits(&mut self, mirror: &Mirror, effects: &mut Vec<Effect<T>>) {
         let exceeded = |waiter: &Waiter<T>| {
             let need = waiter.terms.need();
-            waiter.terms.limits.iter().copied().find(|limit| need.is_refused_by(limit))
+            let limits = mirror.effective_limits(&waiter.terms.limits);
+            limits.iter().copied().find(|limit| need.is_refused_by(limit))
         };
         self.refuse_exceeding(exceeded, effects);
     }

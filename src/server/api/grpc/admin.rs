@@ -86,9 +86,9 @@ impl AdminService for AdminApi {
         &self,
         request: Request<v1::SetLimitsRequest>,
     ) -> Result<Response<v1::SetLimitsResponse>, Status> {
-        let (pattern, limits) =
-            wire::parse_policy("policy", request.into_inner().policy).map_err(Problem::from)?;
-        Ok(Response::new(crate::api::limits::set(&self.admin, pattern, limits).await?))
+        let (pattern, policy) =
+            wire::parse_set_limits(request.into_inner()).map_err(Problem::from)?;
+        Ok(Response::new(crate::api::limits::set(&self.admin, pattern, policy).await?))
     }
 
     async fn get_limits(
@@ -98,10 +98,10 @@ impl AdminService for AdminApi {
         let key =
             fields::parse_scoped_key("key", request.into_inner().key).map_err(Problem::from)?;
         let policy =
-            self.admin.limits(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
-        let (pattern, limits) = policy.ok_or_else(Problem::no_limits)?;
+            self.admin.policy(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
+        let (pattern, policy) = policy.ok_or_else(Problem::no_limits)?;
         Ok(Response::new(v1::GetLimitsResponse {
-            policy: Some(wire::to_shown_policy(&pattern, &limits)),
+            policy: Some(wire::to_shown_policy(&pattern, &policy)),
         }))
     }
 
@@ -112,7 +112,7 @@ impl AdminService for AdminApi {
         let v1::ListLimitsRequest { platform, page_size, page_token } = request.into_inner();
         let page = wire::parse_page(&platform, page_size, &page_token).map_err(Problem::from)?;
         let policies =
-            self.admin.list_limits(page.platform.as_deref(), page.after, page.size).await;
+            self.admin.list_policies(page.platform.as_deref(), page.after, page.size).await;
         let policies = policies.map_err(|error| Problem::from_admin_error(&error))?;
         Ok(Response::new(wire::to_list_limits_response(policies, page.size)))
     }
@@ -217,13 +217,13 @@ impl AdminService for AdminApi {
         let connection =
             self.admin.connection(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
         let policy =
-            self.admin.limits(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
+            self.admin.policy(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
         let (owner, report) = connection;
         let holders = holders(&self.admin, owner, &report).await;
         let connection =
             wire::to_connection_report(owner, report, |node| self.admin.node_name(node));
         let connection = Some(connection);
-        let policy = policy.map(|(pattern, limits)| wire::to_shown_policy(&pattern, &limits));
+        let policy = policy.map(|(pattern, policy)| wire::to_shown_policy(&pattern, &policy));
         Ok(Response::new(v1::GetConnectionResponse { connection, policy, holders }))
     }
 

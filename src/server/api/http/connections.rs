@@ -162,7 +162,7 @@ async fn one(
     let found =
         shared.admin.connection(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
     let policy =
-        shared.admin.limits(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
+        shared.admin.policy(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
     let policy = policy.as_ref().map(JsonPolicy::from);
     Ok(Json(in_detail(&shared.admin, &found).await.with_policy(policy)))
 }

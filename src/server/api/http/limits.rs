@@ -6,7 +6,7 @@ use axum::http::StatusCode;
 
 use super::HttpState;
 use super::body::JsonBody;
-use super::message::LimitsBody;
+use super::message::PolicyBody;
 use super::query::{Query, ScopedKey};
 use super::routes::{Route, route};
 use crate::engine::model::pattern::LimitPattern;
@@ -48,9 +48,9 @@ pub(super) const ROUTES: &[Route] = &[
     route! {
         /// Set the limits of one connection, or of all connections with a common name prefix.
         ///
-        /// They replace the limits that callers declare, at all nodes. Waiting requests keep their
-        /// position, and earlier grants still count. With `scope`, they are the limits of each
-        /// matching scope within these connections.
+        /// Each limit replaces the callers' limits of the same kind and window, at all nodes.
+        /// Waiting requests keep their position, and earlier grants still count. With `scope`, they
+        /// are the limits of each matching scope within these connections.
         put "/v1/limits/*/*", Operator, set;
         id: "setLimits", tag: "limits",
         parameters: {
@@ -86,7 +86,7 @@ async fn list(
     );
     let PageRequest { platform, after, size } =
         wanted.map_err(|bad| BadField::new("pageToken", bad.rule))?;
-    let policies = shared.admin.list_limits(platform.as_deref(), after, size).await;
+    let policies = shared.admin.list_policies(platform.as_deref(), after, size).await;
     let policies = policies.map_err(|error| Problem::from_admin_error(&error))?;
     let next_page_token = next_page_token(&policies, size);
     Ok(Json(JsonPolicies {
@@ -100,14 +100,14 @@ async fn get(
     ScopedKey(key): ScopedKey,
 ) -> Result<Json<JsonPolicy>, HttpError> {
     let policy =
-        shared.admin.limits(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
+        shared.admin.policy(&key).await.map_err(|error| Problem::from_admin_error(&error))?;
     Ok(Json(JsonPolicy::from(&policy.ok_or_else(Problem::no_limits)?)))
 }
 
 async fn set(
     State(shared): State<HttpState>,
     ScopedKey(key): ScopedKey,
-    JsonBody(body): JsonBody<LimitsBody>,
+    JsonBody(body): JsonBody<PolicyBody>,
 ) -> Result<Json<JsonPolicySet>, HttpError> {
     let set = crate::api::limits::set(&shared.admin, LimitPattern::of(&key), body.parse()?).await?;
     Ok(Json(JsonPolicySet::from(&set)))

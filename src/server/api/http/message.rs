@@ -14,6 +14,7 @@ use crate::client::PermitRef;
 use crate::engine::model::cost::TokenEstimate;
 use crate::engine::model::invalid::InvalidInput;
 use crate::engine::model::key::ConnectionKey;
+use crate::engine::model::policy::Policy;
 use crate::engine::model::rate::{Limits, MAX_LIMITS, Niceness};
 #[cfg(feature = "openapi")]
 use crate::engine::model::scope::{MAX_SCOPES, MAX_WEIGHT};
@@ -27,21 +28,32 @@ use crate::wire::json::value::{
 };
 use crate::wire::throttle::{ClientRequestId, MAX_WAIT, ParsedAcquire};
 
+/// The limits of a connection or scope, of which exactly one field must be set.
+#[derive(Debug, Default)]
+pub(super) struct LimitsBody {
+    pub(super) rate_limit: Option<JsonObject<JsonLimit>>,
+    pub(super) rate_limits: Option<Vec<JsonObject<JsonLimit>>>,
+}
+
 /// The limits of a connection: either one as `rateLimit`, or several as `rateLimits`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(
     rename = "Limits", extend("oneOf" = schema::exactly_one_of("rateLimit", "rateLimits"))
 ))]
-pub(super) struct LimitsBody {
+pub(super) struct PolicyBody {
     /// The only limit of the connection.
     #[serde(default, deserialize_with = "optional")]
-    pub(super) rate_limit: Option<JsonObject<JsonLimit>>,
+    rate_limit: Option<JsonObject<JsonLimit>>,
     /// Several limits instead of one. A slot is granted when all of them have capacity, and is
     /// charged to all of them.
     #[serde(default, deserialize_with = "optional")]
     #[cfg_attr(feature = "openapi", schemars(length(min = 1, max = MAX_LIMITS)))]
-    pub(super) rate_limits: Option<Vec<JsonObject<JsonLimit>>>,
+    rate_limits: Option<Vec<JsonObject<JsonLimit>>>,
+    /// Whether to replace all limits that callers state, and their headroom. By default, each limit
+    /// replaces only the callers' limits of its kind and window.
+    #[serde(default, deserialize_with = "optional")]
+    replace_all: Option<bool>,
 }
 
 /// A request for a slot. It declares the limits of its connection as either `rateLimit` or
@@ -238,6 +250,18 @@ impl TryBody {
             return Err(BadField::new("ticket", "is set: a try must not set it"));
         }
         Ok(parsed)
+    }
+}
+
+impl PolicyBody {
+    /// Checks and converts the policy.
+    ///
+    /// # Errors
+    /// Names the first invalid field.
+    pub(super) fn parse(self) -> Result<Policy, BadField> {
+        let Self { rate_limit, rate_limits, replace_all } = self;
+        let limits = LimitsBody { rate_limit, rate_limits }.parse()?;
+        Ok(Policy { limits, is_partial: replace_all != Some(true) })
     }
 }
 

@@ -43,7 +43,7 @@ impl Writer {
             }
             Draft::MarkDown(incarnation) => Command::MarkDown { incarnation },
             Draft::SetPolicy(pattern, limits) => {
-                Command::SetLimits { pattern: limit_pattern(pattern), limits }
+                Command::SetLimits { pattern: limit_pattern(pattern), limits, is_partial: false }
             }
             Draft::DeleteLimits(pattern) => {
                 Command::DeleteLimits { pattern: limit_pattern(pattern) }

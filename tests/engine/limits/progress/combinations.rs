@@ -193,7 +193,7 @@ impl Callers {
     fn set_limits(&mut self, limits: &[RateLimit]) {
         let pattern = LimitPattern::new("platform", "connection").unwrap();
         self.owner.operate(match Limits::new(limits.iter().copied()) {
-            Ok(limits) => Command::SetLimits { pattern, limits },
+            Ok(limits) => Command::SetLimits { pattern, limits, is_partial: false },
             Err(_) => Command::DeleteLimits { pattern },
         });
         self.wait(ms(1));

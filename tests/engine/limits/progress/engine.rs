@@ -308,7 +308,7 @@ impl Engine {
             None => self.with_places(limits),
         });
         self.owner.operate(match limits {
-            Some(limits) => Command::SetLimits { pattern, limits },
+            Some(limits) => Command::SetLimits { pattern, limits, is_partial: false },
             None => Command::DeleteLimits { pattern },
         });
     }

@@ -130,7 +130,11 @@ fn a_lowered_limit_refuses_those_that_it_can_never_hold_and_serves_the_others() 
             kind.request(number).with(|terms| terms.cost = cost)
         }));
         let pattern = LimitPattern::new("platform", "*").unwrap();
-        owner.apply(Command::SetLimits { pattern, limits: exact_limit(800, WINDOW).into() });
+        owner.apply(Command::SetLimits {
+            pattern,
+            limits: exact_limit(800, WINDOW).into(),
+            is_partial: false,
+        });
         owner.shard.policies_changed(owner.now, &owner.replica);
         owner.perform_effects();
         let answers = answers_within(&mut owner, 4 * WINDOW);

@@ -110,6 +110,7 @@ impl Cluster {
             Step::SetPolicy { target, is_prefix, limits } => Command::SetLimits {
                 pattern: pattern(target, is_prefix),
                 limits: choices.get(limits).issued_by(None),
+                is_partial: false,
             },
             Step::DeletePolicy { target, is_prefix } => {
                 Command::DeleteLimits { pattern: pattern(target, is_prefix) }

@@ -42,7 +42,7 @@ fn limits(count: u32, seconds: u64) -> Limits {
 fn set_limits(connection: &str) -> Command {
     let (_, count, seconds) = CONNECTIONS[0];
     let pattern = LimitPattern::new("platform", connection).unwrap();
-    Command::SetLimits { pattern, limits: limits(count, seconds) }
+    Command::SetLimits { pattern, limits: limits(count, seconds), is_partial: false }
 }
 
 impl Fleet {

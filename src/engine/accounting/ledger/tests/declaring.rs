@@ -13,7 +13,7 @@ fn pattern(name: &str) -> LimitPattern {
 }
 
 fn limit(name: &str, count: u32) -> Setting {
-    Setting::Limits(pattern(name), per(count, 1000))
+    Setting::Limits(pattern(name), per(count, 1000), false)
 }
 
 impl Log {
@@ -98,7 +98,14 @@ fn a_command_overrides_an_entry_until_that_entry_changes() {
     let mut log = Log::new();
     log.report(1, NODE, (1, &[limit("a", 1), limit("b", 1), limit("c", 1)]));
     for (name, count) in [("a", 7), ("b", 7), ("c", 1)] {
-        log.entry(2000, Command::SetLimits { pattern: pattern(name), limits: per(count, 1000) });
+        log.entry(
+            2000,
+            Command::SetLimits {
+                pattern: pattern(name),
+                limits: per(count, 1000),
+                is_partial: false,
+            },
+        );
     }
     log.report(3, NODE, (2, &[limit("a", 1), limit("b", 2)]));
     assert_eq!(["a", "b", "c"].map(|name| log.count(name)), [Some(7), Some(2), Some(1)]);
@@ -146,7 +153,14 @@ fn the_late_commands_of_a_node_take_no_entry_from_the_files() {
     let mut log = Log::new();
     log.report(1, NODE, (1, &file));
     for (name, count) in [("late", 1), ("operators", 1), ("operators", 7)] {
-        log.entry(2000, Command::SetLimits { pattern: pattern(name), limits: per(count, 1000) });
+        log.entry(
+            2000,
+            Command::SetLimits {
+                pattern: pattern(name),
+                limits: per(count, 1000),
+                is_partial: false,
+            },
+        );
     }
     let report = FileReport {
         node: OTHER,

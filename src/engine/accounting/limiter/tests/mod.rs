@@ -220,3 +220,4 @@ mod changes;
 mod every_algorithm;
 mod extremes;
 mod golden;
+mod policy;

@@ -27,7 +27,7 @@ fn a_policy_reaches_many_connections_in_steps() {
     let mut ledger = Ledger::new();
     let pattern = LimitPattern::new("test", "*").unwrap();
     let limits = RateLimit::new(5, Duration::from_secs(1)).unwrap().into();
-    let commands = vec![Command::SetLimits { pattern, limits }];
+    let commands = vec![Command::SetLimits { pattern, limits, is_partial: false }];
     ledger.apply(LogIndex(1), &LedgerEntry { stamp: at(0), commands });
     view.policies = Arc::new(ledger.policies().clone());
     shard.policies_changed(Timestamp::ZERO, &view);

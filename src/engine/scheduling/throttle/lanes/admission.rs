@@ -61,13 +61,13 @@ impl Lanes {
         };
         let need = Need { cost: scope.cost_of(acquire.terms.cost), ..acquire.terms.need() };
         let name = || Some(scope.name().clone());
-        let limits = mirror.effective_limits(scope.limits()).clone();
+        let limits = mirror.effective_limits(scope.limits()).into_owned();
         // A request that exceeds its own limit must not impose this limit on others.
         if let Some(&limit) = limits.iter().find(|limit| need.is_refused_by(limit)) {
             return Err(Refusal::by_limit(limit, need, name()));
         }
         let differs = !mirror.limiter().has_exactly(&limits);
-        if differs && mirror.limiter().has_outdated(&limits) {
+        if differs && mirror.has_outdated(scope.limits()) {
             mirror.forget_refusal();
         } else if differs && config.strict_limits && mirror.policy().is_none() {
             let in_force: Vec<RateLimit> = mirror.limiter().in_force(now).collect();
@@ -76,9 +76,8 @@ impl Lanes {
                 return Err(Refusal::LimitsDiffer { in_force, scope: name() });
             }
         }
-        mirror.declare_provisionally(&limits, now).map_err(|until| Refusal::TooManyLimits {
-            retry_after: until.saturating_since(now),
-            scope: name(),
+        mirror.declare_provisionally(scope.limits(), now).map_err(|until| {
+            Refusal::TooManyLimits { retry_after: until.saturating_since(now), scope: name() }
         })?;
         let refusing = mirror.limiter().refusing_limit(need);
         if differs {

@@ -265,7 +265,7 @@ impl Lanes {
             if !entry.cost_at(account_index).fits_in(slots.cost)
                 || slots.count == 0
                 || account.mirror.limiter().class_of(lane.niceness) > *class
-                || account.mirror.policy().is_none() && !has_limits
+                || !account.mirror.ignores_stated_limits() && !has_limits
             {
                 *slots = Load::default();
                 return false;

@@ -342,7 +342,7 @@ impl Lanes {
     fn apply_policy(&mut self, now: LedgerTime, id: AccountId) {
         let Some(PolicySweep { key, policies, .. }) = &self.sweep else { return };
         let Some(Account { name, mirror, .. }) = self.accounts.get_mut(id) else { return };
-        let policy = policies.effective_limits(&key.with_scope(name)).map(|(_, limits)| limits);
+        let policy = policies.effective_policy(&key.with_scope(name)).map(|(_, policy)| policy);
         let has_other_calendar = mirror.set_calendar(policies.calendar());
         let has_other_policy = mirror.policy() != policy;
         if has_other_policy {

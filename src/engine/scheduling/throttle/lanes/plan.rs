@@ -275,17 +275,17 @@ impl Lanes {
                     (&mut *step.mirror, &self.planned, &waiter.terms.limits)
                 }
             };
-            let has_policy = mirror.policy().is_some();
+            let ignores_stated = mirror.ignores_stated_limits();
             let (limits, class) = match &planned.demand {
                 Some(ChargeTerms { limits, class })
-                    if has_policy || limits.contains_all(stated) =>
+                    if ignores_stated || limits.contains_all(stated) =>
                 {
                     (limits.clone(), *class)
                 }
                 Some(ChargeTerms { limits, class }) => (limits.union(stated).ok()?, *class),
                 None => (stated.clone(), Niceness::URGENT),
             };
-            has_extra_limits |= !has_policy && limits.iter().len() > stated.iter().len();
+            has_extra_limits |= !ignores_stated && limits.iter().len() > stated.iter().len();
             mirror.prepare(&limits, step.now.ledger);
             let class = class.max(mirror.limiter().class_of(lane.niceness));
             *demand = Some(ChargeTerms { limits, class });

@@ -25,6 +25,7 @@ use crate::accounting::ledger::Demand;
 use crate::accounting::limiter::CallsReport;
 use crate::base::time::Timestamp;
 use crate::model::cost::Cost;
+use crate::model::rate::Limits;
 use crate::model::rate::Niceness;
 use crate::model::rate::RateLimit;
 use crate::model::terms::Terms;
@@ -240,7 +241,9 @@ impl Owner {
                 &mut effects,
             ),
             In::HandOver => while !self.throttle.hand_over(&mut effects) {},
-            In::SetPolicy(policy) => self.throttle.set_policy(now, policy, &mut effects),
+            In::SetPolicy(policy) => {
+                self.throttle.set_policy(now, policy.map(Policy::replacing_all), &mut effects)
+            }
             In::Resume => self.throttle.adjusted(now.ledger, &AdjustmentOutcome::Resumed),
             In::PauseUntilResumed => self
                 .throttle

@@ -121,7 +121,11 @@ fn prefetched_slots_in_flight_are_returned_when_the_limits_change() {
 #[test]
 fn nothing_is_charged_ahead_by_the_size_of_a_deleted_policy() {
     let mut owner = busy_owner();
-    owner.throttle.supply.mirror_mut().adopt_policy(Some(light(0).terms.limits));
+    owner
+        .throttle
+        .supply
+        .mirror_mut()
+        .adopt_policy(Some(Policy::replacing_all(light(0).terms.limits)));
     owner.expect(&[(5_500, In::SetPolicy(None), &[Returns(10)])]);
 }
 

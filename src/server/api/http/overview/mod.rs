@@ -163,7 +163,7 @@ impl Viewer {
         let Some(key) = &self.view.connection else { return (None, None) };
         let page = QueuePage { offset, count: DEFAULT_WAITERS as usize };
         let (found, policy, queue) =
-            tokio::join!(admin.connection(key), admin.limits(key), admin.queue(key, page));
+            tokio::join!(admin.connection(key), admin.policy(key), admin.queue(key, page));
         let policy = policy.ok().flatten().as_ref().map(JsonPolicy::from);
         let queue = queue.ok().map(|queue| JsonQueue::new(&queue, key, offset));
         let Ok(found) = found else { return (None, queue) };

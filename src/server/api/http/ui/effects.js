@@ -68,7 +68,7 @@ export function effectOfLimits(key, state, limits) {
     `The limit of ${nameOf(key)} ${next === former ? "stays" : "becomes"} ${next}.`,
     former && next !== former ? `Now it is ${former}.` : "",
     isPattern ? "The name ends in *, so this applies to every name that begins like it." : "",
-    "This replaces the limits that callers state, at all nodes, until an operator removes it.",
+    "This replaces the callers' limits of the same kind and window, until an operator removes it.",
     `The queue keeps its order (${counted(state.waiters, "request")} now), and earlier grants ` +
       "still count.",
     ...limits.flatMap((limit) => effectsOfLimit(limit, state.limits)),

@@ -68,6 +68,7 @@ fn changed_policies_concern_only_the_resources_that_they_match() {
     let set = |pattern| Command::SetLimits {
         pattern: LimitPattern::new("test", pattern).unwrap(),
         limits: window(5, 1).into(),
+        is_partial: false,
     };
     let settings = Some(ResourceSettings::default());
     let share = Command::SetResource { key: key(900), limits: None, settings };

@@ -145,7 +145,9 @@ impl World {
         self.limit = limit;
         let pattern = LimitPattern::new("resource", "r").unwrap();
         self.commit(match limit {
-            Some(limit) => Command::SetLimits { pattern, limits: Limits::from(limit) },
+            Some(limit) => {
+                Command::SetLimits { pattern, limits: Limits::from(limit), is_partial: false }
+            }
             None => Command::DeleteLimits { pattern },
         });
     }
