@@ -22,7 +22,13 @@ export const TABLE: Table = {
     {
       "name": "the request is larger than the limit",
       "status": [429],
-      "body": ["request too large", ", limit:0,", ", limit:0\\n", "\"quotavalue\":\"0\""],
+      "body": [
+        "request too large",
+        ", limit:0,",
+        ", limit:0\\n",
+        "(limit:0 ",
+        "\"quotavalue\":\"0\""
+      ],
       "waitingHelps": false
     },
     {

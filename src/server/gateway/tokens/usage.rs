@@ -59,6 +59,8 @@ struct Counts {
     cache_writes: u64,
     cache_reads: u64,
     output: Option<u64>,
+    /// The reasoning in Gemini's interactions, which is not a part of `output`.
+    thoughts: u64,
     total: Option<u64>,
     text: Text,
 }
@@ -207,20 +209,23 @@ impl Counts {
         else {
             return;
         };
-        // OpenAI's event `response.completed`, Anthropic's `message_start` and Groq's last chunk
-        // wrap the usage.
-        let wrappers: [&[u8]; 3] = [b"/response", b"/message", b"/x_groq"];
+        // OpenAI's event `response.completed`, Anthropic's `message_start`, Groq's last chunk and
+        // Gemini's `interaction.completed` wrap the usage.
+        let wrappers: [&[u8]; 4] = [b"/response", b"/message", b"/x_groq", b"/interaction"];
         let unwrapped = wrappers.iter().find_map(|wrapper| value.path.strip_prefix(*wrapper));
         let path = unwrapped.unwrap_or(value.path);
         let is_message_start = value.path.starts_with(b"/message/");
         match (path, value.name) {
-            (b"/usage", b"prompt_tokens" | b"input_tokens")
+            (b"/usage", b"prompt_tokens" | b"input_tokens" | b"total_input_tokens")
             | (b"/usageMetadata", b"promptTokenCount")
             | (b"", b"prompt_eval_count") => self.input = Some(count),
-            (b"/usageMetadata", b"toolUsePromptTokenCount") => self.tool_input = count,
+            (b"/usageMetadata", b"toolUsePromptTokenCount")
+            | (b"/usage", b"total_tool_use_tokens") => self.tool_input = count,
+            (b"/usage", b"total_thought_tokens") => self.thoughts = count,
             // At the start of a message, the output has only begun.
             (b"/usage", b"output_tokens") if is_message_start => {}
-            (b"/usage", b"completion_tokens" | b"output_tokens") | (b"", b"eval_count") => {
+            (b"/usage", b"completion_tokens" | b"output_tokens" | b"total_output_tokens")
+            | (b"", b"eval_count") => {
                 self.output = Some(count);
             }
             (b"/usage", b"total_tokens") | (b"/usageMetadata", b"totalTokenCount") => {
@@ -240,14 +245,15 @@ impl Counts {
 
     fn usage(&self) -> Usage {
         let input = self.input.map(|input| input.saturating_add(self.tool_input));
+        let output = self.output.map(|output| output.saturating_add(self.thoughts));
         // Servers for embeddings may report only the total.
-        let input = input.or_else(|| Some(self.total?.saturating_sub(self.output.unwrap_or(0))));
+        let input = input.or_else(|| Some(self.total?.saturating_sub(output.unwrap_or(0))));
         Usage {
             input: input.map(|input| {
                 input.saturating_sub(self.cached_input).saturating_add(self.cache_writes)
             }),
             cached: self.cached_input.saturating_add(self.cache_reads),
-            output: self.output.or_else(|| Some(self.total?.saturating_sub(input?))),
+            output: output.or_else(|| Some(self.total?.saturating_sub(input?))),
         }
     }
 }
@@ -261,6 +267,10 @@ impl Text {
                 self.has_ended |= matches!(kind, b"completed" | b"incomplete" | b"failed");
                 let is_text = kind.ends_with(b".delta") && !kind.ends_with(b"audio.delta");
                 self.typed_event = Some(TypedEvent { number: event, is_text });
+                false
+            }
+            (b"", b"event_type") => {
+                self.has_ended |= value.text.starts_with(b"interaction.complete");
                 false
             }
             (b"/choices", b"finish_reason")

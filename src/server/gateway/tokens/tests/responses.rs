@@ -147,3 +147,20 @@ fn errors_and_unreadable_responses_have_no_usage() {
         assert_eq!(reader.report().usage, expected, "{encoding}");
     }
 }
+
+#[test]
+fn an_interaction_of_gemini_counts_its_tools_as_input_and_its_thoughts_as_output() {
+    let interaction = serde_json::json!({ "usage": {
+        "total_input_tokens": 700, "total_tool_use_tokens": 40, "total_cached_tokens": 500,
+        "total_output_tokens": 6, "total_thought_tokens": 20, "total_tokens": 766,
+        "input_tokens_by_modality": [{ "modality": "text", "tokens": 700 }],
+    } });
+    assert_eq!(usage(JSON, &interaction.to_string(), 5), used(740, 26));
+
+    let last =
+        serde_json::json!({ "event_type": "interaction.completed", "interaction": interaction });
+    let mut reader = response_with(&[("content-type", EVENTS)]);
+    reader.push(format!("event: interaction.completed\ndata: {last}\n\n").as_bytes());
+    let report = reader.report();
+    assert_eq!((report.usage, report.is_finished), (used(740, 26), true));
+}
