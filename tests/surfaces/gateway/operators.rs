@@ -112,12 +112,31 @@ async fn what_a_call_has_answered_holds_at_every_node() {
 }
 
 #[tokio::test]
-async fn a_caller_cannot_escape_a_limit_with_a_queue_of_its_own() {
+async fn a_name_has_limits_of_its_own_only_if_the_upstream_limits_by_it() {
+    let upstream = Upstream::echo().await;
+    for (parts, expected) in [
+        (json!([]), [200, 429, 429, 429]),
+        (json!(["credential"]), [200, 429, 429, 200]),
+        (json!(["caller"]), [200, 200, 200, 429]),
+        (json!(["caller", "credential"]), [200, 200, 200, 200]),
+    ] {
+        let node = Gateway::start(&upstream, with(limit(1, HOUR), "limitBy", parts.clone())).await;
+        let mut statuses = Vec::new();
+        for (name, key) in [("@a", 1), ("@b", 1), ("", 1), ("@a", 2)] {
+            let path = format!("/proxy/u{name}/a");
+            statuses.push(call(&node, &path, &format!("X-Api-Key: {key}")).await.status);
+        }
+        assert_eq!(statuses, expected, "{parts}");
+    }
+}
+
+#[tokio::test]
+async fn an_upstream_can_refuse_the_names_of_callers() {
     let upstream = Upstream::echo().await;
     let node = Gateway::start(&upstream, with(limit(1, HOUR), "noCallerQueues", true)).await;
     assert!(passes(&node).await);
     let refused = node.get("/proxy/u@mine/a").await;
-    assert!(refused.status == 400 && refused.body.contains("names a queue"), "{refused:?}");
+    assert!(refused.status == 400 && refused.body.contains("names a caller"), "{refused:?}");
     assert_eq!(upstream.heads(), 1);
 }
 

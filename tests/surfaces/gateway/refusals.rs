@@ -204,7 +204,8 @@ async fn a_limit_of_the_account_pauses_all_queues_of_its_caller() {
     for (body, of_search) in [("secondary rate limit", 429), ("rate limit exceeded", 200)] {
         let upstream = refuse_first(FORBIDDEN, &["Retry-After: 900"], body).await;
         let routes = json!([{ "path": "/search", "queue": "search" }]);
-        let node = Gateway::start(&upstream, json!({ "routes": routes })).await;
+        let node =
+            Gateway::start(&upstream, json!({ "routes": routes, "limitBy": ["caller"] })).await;
         for (path, status) in
             [("a/repos", 403), ("a/repos", 429), ("a/search", of_search), ("b/search", 200)]
         {

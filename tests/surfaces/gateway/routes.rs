@@ -50,9 +50,9 @@ async fn a_route_has_its_own_queue_and_limits_for_each_caller() {
     ] });
     let node = Gateway::start(&upstream, definition).await;
     check(&node, &[("POST /a/search", 200), ("GET /find", 200), ("POST /b/search", 429)]).await;
-    check(&node, &[("GET /a/search", 200), ("GET /other", 429), ("GET @named/find", 200)]).await;
+    check(&node, &[("GET /a/search", 200), ("GET /other", 429), ("GET @named/find", 429)]).await;
     assert_eq!(send(&node, "GET /find", &["X-Team: b"], "").await.status, 200);
-    assert_eq!(connections(&node).await, ["-", "-/search", "b/search", "named/search"]);
+    assert_eq!(connections(&node).await, ["-", "-/search", "b/search"]);
 }
 
 #[tokio::test]

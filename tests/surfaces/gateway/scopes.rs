@@ -113,8 +113,8 @@ async fn tenants_take_turns_by_their_weights_and_cannot_raise_their_share() {
     let definition = with(one_at_a_time(), "fairnessWeights", json!(["b*=2"]));
     let definition = with(definition, "fairnessBy", json!(["header:turnstile-tenant"]));
     let node = Gateway::start(&upstream, definition).await;
-    check(&node, &[("GET @own/", 400)]).await;
     node.pause("u", HOUR).await;
+    check(&node, &[("GET @own/", 429)]).await;
     let mut open = Vec::new();
     for _ in 0..6 {
         open.push(start(&node, "/a", &["Turnstile-Tenant: a", "Niceness: 0"]).await);

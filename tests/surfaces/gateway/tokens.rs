@@ -219,7 +219,8 @@ async fn calls_that_generate_nothing_cost_no_tokens_and_need_none() {
 #[tokio::test]
 async fn every_form_of_input_is_charged_before_the_call() {
     let upstream = Upstream::start(|_, _| Reply::Silence).await;
-    let node = Gateway::start(&upstream, definition("openai")).await;
+    let node =
+        Gateway::start(&upstream, with(definition("openai"), "limitBy", json!(["caller"]))).await;
     let text = "abc ".repeat(9000);
     let plain = |body: Value| (JSON, body.to_string().into_bytes());
     let bodies = [

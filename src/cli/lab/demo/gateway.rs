@@ -32,6 +32,7 @@ pub(super) async fn register(
             url: format!("http://{platform}/{}/{}", spec.platform, spec.connection),
             rate_limits: to_limits(connection(spec)?.limits()),
             platform: Some(spec.platform.clone()),
+            limit_by: vec!["caller".to_owned()],
             max_wait: Some(to_duration(MAX_WAIT)),
             ..v1::Upstream::default()
         };

@@ -2747,7 +2747,7 @@ pub struct Upstream {
     /// the name.
     #[prost(string, optional, tag = "4")]
     pub platform: ::core::option::Option<::prost::alloc::string::String>,
-    /// Parts of a request that identify its connection, at most 4: `credential`, `model`,
+    /// Parts of a request that identify its connection, at most 4: `credential`, `caller`, `model`,
     /// `header:NAME`, `credential:header:NAME` or `credential:query:NAME`. Credentials are hashed.
     /// Default: one connection for all requests, named like the upstream.
     #[prost(string, repeated, tag = "5")]
@@ -2788,7 +2788,7 @@ pub struct Upstream {
     /// How waiting requests are merged. Default: they are not.
     #[prost(message, optional, tag = "16")]
     pub batching: ::core::option::Option<Batching>,
-    /// True if callers may not name a queue of their own with `@NAME` in the path.
+    /// True if requests with `@NAME` in the path are refused.
     #[prost(bool, tag = "17")]
     pub no_caller_queues: bool,
     /// Longest pause that a refusal of the platform can impose, 1 s to 7 days. Default: 1 hour.

@@ -11,7 +11,7 @@ use crate::engine::model::rate::RateLimit;
 use crate::engine::model::scope::Scoping;
 use crate::gateway::record::Record;
 use crate::gateway::request::body::RequestBody;
-use crate::gateway::request::connection::connection_name;
+use crate::gateway::request::connection::{Parts, connection_name};
 use crate::gateway::request::named_queues::Allowance;
 use crate::gateway::request::route::Route;
 use crate::gateway::request::scoping::Sources;
@@ -50,20 +50,23 @@ impl Naming<'_> {
         let Self { route, matched, headers, query, reader, .. } = *self;
         let queue = matched.and_then(|matched| matched.queue());
         let by_parts;
-        let caller = match &route.connection {
+        let caller = match &route.caller {
             // Another node names the connection that it has found for its caller.
             Some(connection) if record.is_relayed => caller_in(connection, queue.as_deref()),
-            Some(_) if !upstream.allows_caller_queues() => {
-                let rule = "names a queue after @, which this upstream does not allow: remove it";
+            Some(_) if upstream.no_caller_queues => {
+                let rule = "names a caller after @, which this upstream does not allow: remove it";
                 return Err(BadField::new("path", rule).into());
             }
-            Some(connection) if !upstream.is_caller_a_part => connection,
             Some(_) | None => {
                 let model = reader.model(&route.rest, &upstream.model_groups);
-                let model = model.as_deref();
+                let parts = Parts {
+                    headers,
+                    query,
+                    caller: route.caller.as_deref(),
+                    model: model.as_deref(),
+                };
                 let plain = &gateway.config.plain_headers;
-                by_parts =
-                    connection_name(&route.upstream, upstream, headers, query, model, plain)?;
+                by_parts = connection_name(&route.upstream, upstream, parts, plain)?;
                 &by_parts
             }
         };
@@ -95,7 +98,7 @@ impl Naming<'_> {
         if !upstream.is_scoped(matched.map(|matched| matched.index)) {
             return Ok(None);
         }
-        let caller = route.connection.as_deref().filter(|_| !is_relayed);
+        let caller = route.caller.as_deref().filter(|_| !is_relayed);
         let model = reader.model(&route.rest, &upstream.model_groups);
         let body = body.whole().map_or(&[][..], |body| &body[..]);
         let model = model.as_deref();

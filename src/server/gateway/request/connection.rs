@@ -36,7 +36,19 @@ const SECRET_NAMES: [&str; 11] = [
     "bearer",
 ];
 
-/// Returns the connection of a request to the upstream `name`. `model` is the language model.
+/// The values of a request's parts.
+#[derive(Clone, Copy)]
+pub(in crate::gateway) struct Parts<'a> {
+    pub headers: &'a HeaderMap,
+    pub query: &'a str,
+    /// The name after `@`.
+    pub caller: Option<&'a str>,
+    /// The language model.
+    pub model: Option<&'a str>,
+}
+
+/// Returns the connection of a request to the upstream `name`.
+///
 /// The values of `plain_headers` are not hashed, although their names suggest a secret.
 ///
 /// # Errors
@@ -44,22 +56,22 @@ const SECRET_NAMES: [&str; 11] = [
 pub(in crate::gateway) fn connection_name(
     name: &str,
     upstream: &Upstream,
-    headers: &HeaderMap,
-    query: &str,
-    model: Option<&str>,
+    request: Parts<'_>,
     plain_headers: &[String],
 ) -> Result<String, BadField> {
     if upstream.limit_by.is_empty() {
         return Ok(name.to_owned());
     }
+    // Requests without a name stay in the upstream's usual connection.
+    let request = Parts { caller: request.caller.or(Some(name)), ..request };
     let parts = upstream.limit_by.iter().map(|part| {
         let value = if let ConnectionPart::Header(name) = part
             && plain_headers.contains(name)
             && !is_credential(name)
         {
-            text_of(headers, name)?
+            text_of(request.headers, name)?
         } else {
-            part_value(part, upstream, headers, query, model)?
+            part_value(part, upstream, request)?
         };
         Ok(value.filter(|value| !value.is_empty()).unwrap_or_else(|| ABSENT.to_owned()))
     });
@@ -73,16 +85,16 @@ pub(in crate::gateway) fn connection_name(
 pub(super) fn part_value(
     part: &ConnectionPart,
     upstream: &Upstream,
-    headers: &HeaderMap,
-    query: &str,
-    model: Option<&str>,
+    request: Parts<'_>,
 ) -> Result<Option<String>, BadField> {
+    let Parts { headers, query, caller, model } = request;
     let hashed = |secret: Option<&[u8]>| Ok(secret.map(|secret| hash_of(upstream, secret)));
     match part {
         ConnectionPart::Credential => {
             let in_query = KEY_PARAMETERS.iter().find_map(|name| parameter(query, name));
             hashed(credential(headers).or(in_query.as_deref()))
         }
+        ConnectionPart::Caller => Ok(caller.map(str::to_owned)),
         ConnectionPart::Model => Ok(model.map(str::to_owned)),
         ConnectionPart::CredentialQuery(name) => hashed(parameter(query, name).as_deref()),
         ConnectionPart::CredentialHeader(name) => hashed(value(headers, name)),
@@ -148,7 +160,9 @@ mod tests {
             .iter()
             .map(|(name, value)| (header::HeaderName::from_static(name), value.parse().unwrap()));
         let plain = ["x-partition-key".to_owned(), "x-api-key".to_owned()];
-        connection_name("u", &upstream, &headers.collect(), "", Some("gpt"), &plain).unwrap()
+        let request =
+            Parts { headers: &headers.collect(), query: "", caller: None, model: Some("gpt") };
+        connection_name("u", &upstream, request, &plain).unwrap()
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! The route of a request: `/proxy/NAME[@CONNECTION][~NICENESS]/REST?QUERY`.
+//! The route of a request: `/proxy/NAME[@CALLER][~NICENESS]/REST?QUERY`.
 
 use std::borrow::Cow;
 
@@ -16,8 +16,8 @@ pub(crate) const PREFIX: &str = "/proxy/";
 pub(in crate::gateway) struct Route {
     /// The name of the upstream.
     pub upstream: String,
-    /// The connection that the client has named.
-    pub connection: Option<String>,
+    /// The name of the caller. In a request that another node relays, the name of the connection.
+    pub caller: Option<String>,
     pub niceness: Option<Niceness>,
     /// The first part as the client has sent it, for links back to this route.
     pub segment: String,
@@ -38,8 +38,8 @@ impl Route {
             Some((text, number)) => (text, Some(parse_niceness("path", number)?)),
             None => (text.as_ref(), None),
         };
-        let (upstream, connection) = match text.split_once('@') {
-            Some((upstream, connection)) => (upstream, Some(connection.to_owned())),
+        let (upstream, caller) = match text.split_once('@') {
+            Some((upstream, caller)) => (upstream, Some(caller.to_owned())),
             None => (text, None),
         };
         if let Some(step) =
@@ -52,7 +52,7 @@ impl Route {
         }
         Ok(Self {
             upstream: upstream.to_owned(),
-            connection,
+            caller,
             niceness,
             segment: segment.to_owned(),
             rest: rest.to_owned(),
@@ -89,8 +89,8 @@ mod tests {
     }
 
     #[test]
-    fn the_first_segment_names_upstream_connection_and_niceness() {
-        for (path, upstream, connection, niceness, rest) in [
+    fn the_first_segment_names_upstream_caller_and_niceness() {
+        for (path, upstream, caller, niceness, rest) in [
             ("/proxy/openai/v1/models?a=b", "openai", None, None, "/v1/models"),
             ("/proxy/openai", "openai", None, None, ""),
             ("/proxy/openai/", "openai", None, None, "/"),
@@ -100,8 +100,8 @@ mod tests {
             ("/proxy/u/a%2Fb//c/.hidden/..x", "u", None, None, "/a%2Fb//c/.hidden/..x"),
         ] {
             let route = parse(path).unwrap();
-            let parts = (route.upstream.as_str(), route.connection.as_deref(), route.niceness);
-            assert_eq!(parts, (upstream, connection, niceness.map(Niceness::new)), "{path}");
+            let parts = (route.upstream.as_str(), route.caller.as_deref(), route.niceness);
+            assert_eq!(parts, (upstream, caller, niceness.map(Niceness::new)), "{path}");
             assert_eq!(route.rest, rest);
         }
     }

@@ -6,7 +6,7 @@
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method};
 use percent_encoding::{AsciiSet, CONTROLS, percent_encode};
 
-use super::connection::{ABSENT, hash_of, is_secret, part_value};
+use super::connection::{ABSENT, Parts, hash_of, is_secret, part_value};
 use super::field;
 use crate::engine::model::key::MAX_PART_BYTES;
 use crate::engine::model::scope::{Scope, ScopeName, Scoping, Tenant};
@@ -99,10 +99,11 @@ impl Sources<'_> {
                 {
                     only(name, self.headers.get_all(name))?;
                 }
-                let value = part_value(part, self.upstream, self.headers, self.query, self.model)?;
+                let Self { headers, query, caller, model, .. } = *self;
+                let value =
+                    part_value(part, self.upstream, Parts { headers, query, caller, model })?;
                 value.as_deref().map(escaped)
             }
-            ScopePart::Caller => self.caller.map(escaped),
             // Platforms answer HEAD as they answer GET, and count it alike.
             ScopePart::Method if self.method == Method::HEAD => Some(Method::GET.to_string()),
             ScopePart::Method => Some(escaped(&self.method.as_str().to_ascii_uppercase())),

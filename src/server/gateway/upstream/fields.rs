@@ -36,7 +36,8 @@ pub(in crate::gateway) const DEFAULT_MAX_IDS: u32 = 1_000;
 pub(in crate::gateway) const DEFAULT_IDS: &str = "/ids";
 pub(in crate::gateway) const DEFAULT_ID: &str = "/id";
 
-const PART: &str = "^(credential|model|(credential:)?header:[!#$%&'*+.^_`|~0-9A-Za-z-]{1,128}|\
+const PART: &str = "^(credential|caller|model|\
+                    (credential:)?header:[!#$%&'*+.^_`|~0-9A-Za-z-]{1,128}|\
                     credential:query:[!-~]{1,128})$";
 const SCOPE_PART: &str = "^(credential|model|caller|method|route|\
                           (credential:)?header:[!#$%&'*+.^_`|~0-9A-Za-z-]{1,128}|\
@@ -85,8 +86,8 @@ impl Declared for v1::Upstream {
         .unset("the name"),
         UpstreamField::new(
             "limit_by",
-            "Parts of a request that identify its connection: credential, model, header:NAME, \
-             credential:header:NAME or credential:query:NAME. Credentials are hashed",
+            "Parts of a request that identify its connection: credential, caller, model, \
+             header:NAME, credential:header:NAME or credential:query:NAME. Credentials are hashed",
             |upstream| FieldMut::List(&mut upstream.limit_by),
         )
         .shaped("PART,…", Distinct(PART, MAX_PARTS))
@@ -142,8 +143,7 @@ impl Declared for v1::Upstream {
         ),
         UpstreamField::new(
             "no_caller_queues",
-            "Refuse requests that name a queue of their own with @NAME, which would have its own \
-             limits",
+            "Refuse requests that name their caller with @NAME",
             |upstream| FieldMut::Switch(&mut upstream.no_caller_queues),
         ),
         UpstreamField::new("max_pause", "Longest pause that a refusal can impose", |upstream| {
@@ -274,7 +274,7 @@ impl Declared for v1::UpstreamScope {
         ScopeField::new(
             "by",
             "Parts of a request that tell the scopes apart: those that identify a connection, \
-             caller, method, route, path:NAME or field:NAME",
+             method, route, path:NAME or field:NAME",
             |scope| FieldMut::List(&mut scope.by),
         )
         .shaped("PART,…", Distinct(SCOPE_PART, MAX_PARTS))

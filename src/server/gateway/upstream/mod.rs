@@ -67,7 +67,7 @@ pub struct Upstream {
     /// Whether a streamed request that waits gets an early response with comments, so that its
     /// client does not give up.
     pub early_events: bool,
-    /// Whether callers may not name a queue in the path, which would have limits of its own.
+    /// Whether requests with a name after `@` are refused.
     pub no_caller_queues: bool,
     /// The longest pause that a refusal can impose.
     pub max_pause: Duration,
@@ -81,8 +81,6 @@ pub struct Upstream {
     pub(super) scopes: Scopes,
     /// Which requests take turns.
     pub(super) fairness: Fairness,
-    /// Whether the name after `@` is a part of a scope or a tenant, and names no connection.
-    pub(super) is_caller_a_part: bool,
     /// Whether the model names a connection, a scope or a tenant.
     pub(super) is_model_a_part: bool,
     /// How waiting requests are merged. `None` if they are not.
@@ -101,11 +99,6 @@ impl Upstream {
     /// Whether the requests of a route, or those without one, have scopes or a tenant.
     pub(super) fn is_scoped(&self, route: Option<usize>) -> bool {
         !self.scopes.of(route).is_empty() || !self.fairness.by.is_empty()
-    }
-
-    /// Whether callers may name a queue of their own. A tenant would escape its turns by it.
-    pub(super) const fn allows_caller_queues(&self) -> bool {
-        !self.no_caller_queues && (self.is_caller_a_part || self.fairness.by.is_empty())
     }
 
     /// Whether the definition states limits for these requests.

@@ -14,6 +14,8 @@ use crate::wire::fields::BadField;
 pub enum ConnectionPart {
     /// The credential in the request's headers, as a keyed hash.
     Credential,
+    /// The name after `@` in the URL.
+    Caller,
     /// The language model.
     Model,
     /// The value of this header. It is hashed if the name is that of a secret.
@@ -28,8 +30,6 @@ pub enum ConnectionPart {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::gateway) enum ScopePart {
     Connection(ConnectionPart),
-    /// The name after `@` in the URL, which then names no connection.
-    Caller,
     Method,
     /// The pattern of the request's route.
     Route,
@@ -42,7 +42,7 @@ pub(in crate::gateway) enum ScopePart {
 impl ConnectionPart {
     /// Parses the field `limit_by`.
     pub(super) fn parse_all(texts: &[String]) -> Result<Vec<Self>, BadField> {
-        let rule = "must be credential, model or header:NAME, or for a key elsewhere \
+        let rule = "must be credential, caller, model or header:NAME, or for a key elsewhere \
                     credential:header:NAME or credential:query:NAME";
         parse_all("limit_by", texts, Self::parse, rule)
     }
@@ -54,6 +54,7 @@ impl ConnectionPart {
         };
         match *text.splitn(3, ':').map(str::trim).collect::<Vec<_>>() {
             ["credential"] => Some(Self::Credential),
+            ["caller"] => Some(Self::Caller),
             ["model"] => Some(Self::Model),
             ["header", name] => header(name).map(Self::Header),
             ["credential", "header", name] => header(name).map(Self::CredentialHeader),
@@ -76,7 +77,6 @@ impl ScopePart {
 
     fn parse(text: &str) -> Option<Self> {
         match *text.splitn(2, ':').map(str::trim).collect::<Vec<_>>() {
-            ["caller"] => Some(Self::Caller),
             ["method"] => Some(Self::Method),
             ["route"] => Some(Self::Route),
             ["path", name] => short(name).map(Self::Path),
@@ -89,7 +89,6 @@ impl ScopePart {
     pub(super) const fn names_caller(&self) -> bool {
         match self {
             Self::Connection(part) => !matches!(part, ConnectionPart::Model),
-            Self::Caller => true,
             Self::Method | Self::Route | Self::Path(_) | Self::Field(_) => false,
         }
     }
@@ -129,6 +128,7 @@ impl fmt::Display for ConnectionPart {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Credential => f.write_str("credential"),
+            Self::Caller => f.write_str("caller"),
             Self::Model => f.write_str("model"),
             Self::Header(name) => write!(f, "header:{name}"),
             Self::CredentialHeader(name) => write!(f, "credential:header:{name}"),
@@ -141,7 +141,6 @@ impl fmt::Display for ScopePart {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Connection(part) => part.fmt(f),
-            Self::Caller => f.write_str("caller"),
             Self::Method => f.write_str("method"),
             Self::Route => f.write_str("route"),
             Self::Path(name) => write!(f, "path:{name}"),

@@ -113,7 +113,6 @@ fn parse(
     message.limit_by = limit_by.iter().map(ToString::to_string).collect();
     message.model_groups = parse_model_groups(&message.model_groups)?;
     let upstream = Upstream {
-        is_caller_a_part: is_part(ScopePart::Caller),
         is_model_a_part: limit_by.contains(&ConnectionPart::Model)
             || is_part(ScopePart::Connection(ConnectionPart::Model)),
         uri: url.parse().unwrap_or_default(),

@@ -48,7 +48,6 @@ fn fields_that_are_not_set_have_defaults() {
         routes: Routes::default(),
         scopes: Scopes::default(),
         fairness: Fairness::default(),
-        is_caller_a_part: false,
         is_model_a_part: false,
         batching: None,
         message: upstream.message.clone(),
@@ -194,7 +193,7 @@ fn case_25_an_invalid_field_is_named_with_its_rule() {
         (
             with(|upstream| upstream.limit_by = vec!["key".to_owned()]),
             "limit_by[0]",
-            "credential, model or",
+            "credential, caller, model or",
         ),
         (
             with(|upstream| upstream.limit_by = vec!["header:a b".to_owned()]),
