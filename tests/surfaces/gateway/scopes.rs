@@ -10,6 +10,7 @@ use turnstile_server::api::Bounds;
 use super::batching::JSON;
 use super::node::{Gateway, one_at_a_time, with};
 use super::routes::{check, hourly, send};
+use super::tokens::gzip;
 use super::upstream::{Reply, Upstream};
 use crate::support::{read_response, send_request, soon};
 
@@ -67,6 +68,45 @@ async fn no_request_escapes_a_scope_and_no_secret_is_shown() {
         let answer = send(&node, request, headers, body).await;
         assert_eq!(answer.status, status, "{request} {headers:?} {body}: {answer:?}");
         assert!(!answer.body.contains("hunter2"), "{answer:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_field_names_its_scope_in_any_body_or_the_request_is_refused() {
+    const FORM: &str = "Content-Type: multipart/form-data; boundary=b";
+    const GZIP: &str = "Content-Encoding: gzip";
+    let upstream = Upstream::echo().await;
+    let scope = json!({ "name": "s", "by": ["field:room"], "rateLimits": hourly(1) });
+    let node = Gateway::start(&upstream, json!({ "scopes": [scope], "maxWaitSeconds": 20 })).await;
+    check(&node, &[("GET /?room=a", 200)]).await;
+    let part = |name: &str, content: &str| {
+        format!("--b\r\nContent-Disposition: form-data; name={name}\r\n\r\n{content}\r\n")
+    };
+    let form = |first: String| (first + &part("room", "a") + "--b--\r\n").into_bytes();
+    let large = "x".repeat(17 << 20);
+    let cut_off = |body: Value| {
+        let mut zipped = gzip(&body);
+        zipped.truncate(zipped.len() / 2);
+        zipped
+    };
+    for (number, (header, body, status)) in [
+        (FORM, form(String::new()), 429),
+        (FORM, form(part("room; filename=f", &large)), 429),
+        (FORM, form(part("room", "b")), 400),
+        (JSON, format!(r#"{{"text":"{large}","room":"a"}}"#).into_bytes(), 429),
+        ("Accept: */*", format!("text={large}&room=a").into_bytes(), 429),
+        (GZIP, gzip(&json!({ "room": "a" })), 429),
+        (GZIP, cut_off(json!({ "room": "a", "text": large })), 429),
+        (GZIP, cut_off(json!({ "note": large, "room": "a" })), 400),
+        ("Content-Encoding: compress", vec![7; 9], 400),
+        (GZIP, gzip(&json!({ "text": "no room" })), 200),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let answer = send_request(node.address, "POST", "/proxy/u/", &[header], &body).await;
+        assert_eq!(answer.status, status, "body {number}: {answer:?}");
+        assert!(status != 429 || answer.body.contains("s/a"), "body {number}: {answer:?}");
     }
 }
 

@@ -46,7 +46,7 @@ fn cache_read() -> Reply {
     usage(&json!({ "input_tokens": 20, "cache_read_input_tokens": 40_000, "output_tokens": 5 }))
 }
 
-fn gzip(body: &Value) -> Vec<u8> {
+pub(crate) fn gzip(body: &Value) -> Vec<u8> {
     let text = body.to_string();
     let mut zipped = Vec::new();
     GzEncoder::new(text.as_bytes(), Compression::fast()).read_to_end(&mut zipped).unwrap();

@@ -24,7 +24,8 @@ pub(super) use self::send::{Sent, Slot, reserve};
 use super::batch::relay::Relayed;
 use super::client::Origin;
 use super::record::Record;
-use super::request::body::RequestBody;
+use super::request::body::{Reach, RequestBody};
+use super::request::field::Fields;
 use super::request::headers::{
     HOP, accept_plain_answer, clean_request, detach, prevent_resuming, wants_upgrade,
 };
@@ -116,17 +117,27 @@ impl Call {
         let operation = || Operation::of(&method, &upstream.url, &route.rest, counts);
         let content = Content::new(&upstream, operation);
         let max_bytes = upstream.max_body_bytes;
-        let reach = content.reach();
+        // The node that relays a request has named its scopes.
+        let field_names = if record.is_relayed {
+            Vec::new()
+        } else {
+            upstream.field_names(matched.map(|matched| matched.index))
+        };
+        let reach = if field_names.is_empty() { content.reach() } else { Reach::Far };
         let body = RequestBody::read(body, max_bytes, reach, &gateway.buffers).await?;
         record.request_bytes = u64::try_from(body.received().len()).unwrap_or(u64::MAX);
         let reader = content.read(&headers, body.received(), body.unread()).await;
+        let is_whole = body.whole().is_some();
+        let fields =
+            Fields::read(field_names, query, &headers, body.received(), is_whole, &gateway.buffers)
+                .await?;
         let naming = Naming {
             route: &route,
             matched,
             method: meant.as_ref().unwrap_or(&method),
             headers: &headers,
             query,
-            body: &body,
+            fields: &fields,
             reader: &reader,
         };
         let mut wanted = wanted(&gateway, &upstream, &naming, content, options.niceness, record)?;

@@ -10,8 +10,8 @@ use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::rate::RateLimit;
 use crate::engine::model::scope::Scoping;
 use crate::gateway::record::Record;
-use crate::gateway::request::body::RequestBody;
 use crate::gateway::request::connection::{Parts, connection_name};
+use crate::gateway::request::field::Fields;
 use crate::gateway::request::named_queues::Allowance;
 use crate::gateway::request::route::Route;
 use crate::gateway::request::scoping::Sources;
@@ -32,7 +32,7 @@ pub(super) struct Naming<'a> {
     pub method: &'a Method,
     pub headers: &'a HeaderMap,
     pub query: &'a str,
-    pub body: &'a RequestBody,
+    pub fields: &'a Fields,
     pub reader: &'a RequestReader,
 }
 
@@ -94,15 +94,14 @@ impl Naming<'_> {
         upstream: &Upstream,
         is_relayed: bool,
     ) -> Result<Option<Scoping>, BadField> {
-        let Self { route, matched, method, headers, query, body, reader } = *self;
+        let Self { route, matched, method, headers, query, fields, reader } = *self;
         if !upstream.is_scoped(matched.map(|matched| matched.index)) {
             return Ok(None);
         }
         let caller = route.caller.as_deref().filter(|_| !is_relayed);
         let model = reader.model(&route.rest, &upstream.model_groups);
-        let body = body.whole().map_or(&[][..], |body| &body[..]);
         let model = model.as_deref();
-        Sources { upstream, matched, method, headers, query, body, caller, model, is_relayed }
+        Sources { upstream, matched, method, headers, query, fields, caller, model, is_relayed }
             .scoping()
     }
 }

@@ -26,9 +26,9 @@ const MAX_READ_FIRST: u64 = 16 << 20;
 /// The same for a body of unknown length, which is usually the stream of a large upload.
 const MAX_READ_FIRST_CHUNKED: u64 = 2 << 20;
 
-/// The same for a body whose model or tokens are needed, which may come last. The platforms for
-/// language models accept about 50 MB at most.
-const MAX_READ_FAR: u64 = 64 << 20;
+/// The same for a body whose model, tokens or fields are needed, which may come last. The platforms
+/// for language models accept about 50 MB at most.
+pub(super) const MAX_READ_FAR: u64 = 64 << 20;
 
 /// From this length on, a body of unknown length gets all the memory that it may need. Doubling its
 /// buffer would take up to three times as much.

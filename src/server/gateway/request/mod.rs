@@ -3,7 +3,7 @@
 
 pub(super) mod body;
 pub(super) mod connection;
-mod field;
+pub(super) mod field;
 pub(super) mod headers;
 pub(super) mod named_queues;
 pub(super) mod options;

@@ -7,7 +7,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, Method};
 use percent_encoding::{AsciiSet, CONTROLS, percent_encode};
 
 use super::connection::{ABSENT, Parts, hash_of, is_secret, part_value};
-use super::field;
+use super::field::Fields;
 use crate::engine::model::key::MAX_PART_BYTES;
 use crate::engine::model::scope::{Scope, ScopeName, Scoping, Tenant};
 use crate::gateway::upstream::Upstream;
@@ -31,8 +31,7 @@ pub(in crate::gateway) struct Sources<'a> {
     pub method: &'a Method,
     pub headers: &'a HeaderMap,
     pub query: &'a str,
-    /// Empty if the body is streamed.
-    pub body: &'a [u8],
+    pub fields: &'a Fields,
     /// The name after `@`.
     pub caller: Option<&'a str>,
     pub model: Option<&'a str>,
@@ -113,8 +112,8 @@ impl Sources<'_> {
                 .and_then(|matched| matched.segment(name))
                 .map(|value| shown(name, value)),
             ScopePart::Field(name) => {
-                let value = only(name, field::values(name, self.query, self.body))?;
-                value.map(|value| shown(name, escaped(&value)))
+                let value = only(name, self.fields.values(name))?;
+                value.map(|value| shown(name, escaped(value)))
             }
         })
     }

@@ -10,7 +10,7 @@ use crate::gateway::coding;
 /// How many bytes are decompressed at a time.
 const STEP: usize = 32 * 1024;
 
-pub(super) fn is_compressed(headers: &HeaderMap) -> bool {
+pub(in crate::gateway) fn is_compressed(headers: &HeaderMap) -> bool {
     let mut names = headers.get_all(header::CONTENT_ENCODING).iter();
     names.any(|name| !name.is_empty() && !name.as_bytes().eq_ignore_ascii_case(b"identity"))
 }
@@ -39,7 +39,7 @@ pub(super) fn decompress(
 }
 
 /// The media type of a body, in lower case and without parameters.
-pub(super) fn media_type(headers: &HeaderMap) -> Cow<'static, str> {
+pub(in crate::gateway) fn media_type(headers: &HeaderMap) -> Cow<'static, str> {
     const USUAL: &str = "application/json";
     let value = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
     match value.and_then(|value| value.split(';').next()).unwrap_or_default().trim() {

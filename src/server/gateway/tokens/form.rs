@@ -5,7 +5,7 @@ use memchr::memmem;
 
 /// A field of a form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Part<'a> {
+pub(in crate::gateway) struct Part<'a> {
     pub name: &'a str,
     pub is_file: bool,
     /// Empty if the part states none.
@@ -14,14 +14,14 @@ pub(super) struct Part<'a> {
 }
 
 /// The boundary between the parts, if the body is a form.
-pub(super) fn boundary(headers: &HeaderMap) -> Option<&str> {
+pub(in crate::gateway) fn boundary(headers: &HeaderMap) -> Option<&str> {
     let value = headers.get(header::CONTENT_TYPE)?.to_str().ok()?;
     let is_form = value.split(';').next()?.trim().eq_ignore_ascii_case("multipart/form-data");
     parameter(value, "boundary").filter(|boundary| is_form && !boundary.is_empty())
 }
 
 /// Passes each part to `on_part`. If the body is cut off, so is the content of the last part.
-pub(super) fn read(body: &[u8], boundary: &str, mut on_part: impl FnMut(Part<'_>)) {
+pub(in crate::gateway) fn read(body: &[u8], boundary: &str, mut on_part: impl FnMut(Part<'_>)) {
     let delimiter = format!("\r\n--{boundary}");
     // The first delimiter needs no line break before it.
     let first = delimiter.trim_start();

@@ -17,7 +17,7 @@ mod cache;
 mod content;
 mod encoding;
 mod estimate;
-mod form;
+pub(super) mod form;
 mod input;
 mod json;
 mod model;
@@ -33,6 +33,7 @@ mod usage;
 mod tests;
 
 pub(super) use self::content::{Addressed, Content};
+pub(super) use self::encoding::{is_compressed, media_type};
 pub(super) use self::operation::Operation;
 pub(super) use self::prompt::{Prompt, Prompts};
 pub(super) use self::request::RequestReader;

@@ -21,6 +21,7 @@ use axum::http::Uri;
 
 use self::fairness::Fairness;
 pub(crate) use self::part::ConnectionPart;
+use self::part::ScopePart;
 use self::routes::Routes;
 use self::scopes::Scopes;
 use super::batch::Batching;
@@ -99,6 +100,20 @@ impl Upstream {
     /// Whether the requests of a route, or those without one, have scopes or a tenant.
     pub(super) fn is_scoped(&self, route: Option<usize>) -> bool {
         !self.scopes.of(route).is_empty() || !self.fairness.by.is_empty()
+    }
+
+    /// The fields that name the scopes or the tenant of the same requests.
+    pub(super) fn field_names(&self, route: Option<usize>) -> Vec<String> {
+        let of_scopes = self.scopes.of(route).iter().flat_map(|rule| &rule.by);
+        let mut names = Vec::new();
+        for part in of_scopes.chain(&self.fairness.by) {
+            if let ScopePart::Field(name) = part
+                && !names.contains(name)
+            {
+                names.push(name.clone());
+            }
+        }
+        names
     }
 
     /// Whether the definition states limits for these requests.
