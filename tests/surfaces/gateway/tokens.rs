@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 use tokio::sync::Semaphore;
+use turnstile::RateLimit;
 
 use super::node::{Gateway, with};
 use super::upstream::{Reply, Upstream};
@@ -307,4 +308,47 @@ async fn a_request_is_not_refused_for_estimates_that_may_be_lowered() {
         assert_eq!(soon(read_response(call)).await.status, 200);
     }
     expect_used(&node, 20).await;
+}
+
+fn hourly_tokens(count: u32) -> RateLimit {
+    format!("{count}/1h:tokens").parse().unwrap()
+}
+
+#[tokio::test]
+async fn an_estimate_is_cut_only_to_the_limit_in_force_beside_its_reserve() {
+    let upstream = Upstream::start(|_, _| Reply::ok("")).await;
+    for (of_operator, tokens, charged) in [
+        ("240000/1h:tokens", 100_000, Some(100_000)),
+        ("240000/1h:tokens", 300_000, Some(240_000)),
+        ("240000/1h:tokens:reserve=40000", 300_000, Some(200_000)),
+        ("10000/1h:tokens", 20_000, None),
+    ] {
+        let node = Gateway::start(&upstream, definition("openai")).await;
+        node.set_limits(of_operator.parse().unwrap()).await;
+        let answer = post(&node, MESSAGES, &prompt(tokens)).await;
+        if charged.is_some() {
+            assert_eq!((answer.status, used_by(&node, "u").await), (200, charged), "{answer:?}");
+        } else {
+            assert_eq!(answer.header("turnstile-error"), Some("COST_OVER_LIMIT"), "{answer:?}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn requests_that_wait_while_their_limit_is_raised_are_charged_in_full() {
+    let upstream = Upstream::start(|_, _| Reply::Silence).await;
+    let definition = with(definition("openai"), "maxWaitSeconds", 86_400);
+    let node = Gateway::start(&upstream, definition).await;
+    node.pause("u", Duration::from_secs(3600)).await;
+    let mut calls = Vec::new();
+    for _ in 0..6 {
+        calls.push(start_post(&node, MESSAGES, &prompt(100_000)).await);
+    }
+    node.wait_for_waiters(6).await;
+    node.set_limits(hourly_tokens(240_000)).await;
+    node.resume("u").await;
+    eventually("two calls fit", async || upstream.heads() >= 2).await;
+    node.wait_for_waiters(4).await;
+    expect_used(&node, 200_000).await;
+    assert_eq!(upstream.heads(), 2);
 }

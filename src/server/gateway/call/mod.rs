@@ -7,7 +7,6 @@ mod refused;
 mod response;
 mod send;
 
-use std::borrow::Cow;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,7 +37,6 @@ use super::waiting::Wanted;
 use super::waiting::queue::Turns;
 use super::{Gateway, GatewayConfig, GatewayError, Upstream};
 use crate::engine::model::rate::Niceness;
-use crate::engine::model::scope::Scoping;
 use crate::listener::Arrival;
 use crate::spelling::without_mark;
 use crate::wire::fields::BadField;
@@ -227,12 +225,7 @@ fn wanted(
     record.connection = Some(key.clone());
     let scoping = naming.scoping(upstream, record.is_relayed)?;
     record.scoping.clone_from(&scoping);
-    // An estimate must also fit into the limits of each scope.
-    let mut limits = Cow::Borrowed(upstream.limits_of(queue.as_deref()).iter().as_slice());
-    for scope in Scoping::scopes_of(scoping.as_ref()) {
-        limits.to_mut().extend(scope.limits());
-    }
-    let addressed = Addressed { key: &key, path: &route.rest, headers, limits: &limits, niceness };
+    let addressed = Addressed { key: &key, path: &route.rest, headers };
     let charge = content.charge(gateway, reader, addressed);
     record.settlement = charge.settlement;
     let units = matched.map_or(1, |matched| matched.route.charged_units());
@@ -240,6 +233,7 @@ fn wanted(
         matched.map_or(charge.tokens, |matched| matched.route.charged_tokens(charge.tokens));
     let mut wanted =
         Wanted::new(key, &route.upstream, upstream, queue.as_deref(), niceness, units, tokens);
+    wanted.is_estimated = record.settlement.is_some();
     wanted.prompt = charge.prompt;
     wanted.open = charge.open;
     wanted.scoping = scoping;

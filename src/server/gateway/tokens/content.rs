@@ -14,7 +14,6 @@ use super::settlement::Settlement;
 use super::unsettled::OpenCall;
 use crate::engine::model::cost::TokenEstimate;
 use crate::engine::model::key::ConnectionKey;
-use crate::engine::model::rate::{Niceness, RateLimit};
 use crate::gateway::request::body::Reach;
 use crate::gateway::request::connection::credential;
 use crate::gateway::{Gateway, TokenAccounting, Upstream};
@@ -49,8 +48,6 @@ pub(in crate::gateway) struct Addressed<'a> {
     pub key: &'a ConnectionKey,
     pub path: &'a str,
     pub headers: &'a HeaderMap,
-    pub limits: &'a [RateLimit],
-    pub niceness: Niceness,
 }
 
 impl<'a> Content<'a> {
@@ -111,19 +108,14 @@ impl<'a> Content<'a> {
         request: Addressed<'_>,
     ) -> Charge {
         let Some((accounting, operation)) = self.counted() else {
-            let none = self.upstream.tokens.map(|_| 0);
-            let tokens = TokenEstimate { tokens: none, input: none, output: none };
+            let tokens = match self.upstream.tokens {
+                Some(_) => TokenEstimate { tokens: Some(0), input: Some(0), output: Some(0) },
+                None => self.upstream.routes.usual_tokens(),
+            };
             return Charge { tokens, ..Charge::default() };
         };
         let usual_output = self.upstream.output_estimate;
-        let estimate = Estimate::new(
-            reader.demand(),
-            operation,
-            accounting,
-            usual_output,
-            request.limits,
-            request.niceness,
-        );
+        let estimate = Estimate::new(reader.demand(), operation, accounting, usual_output);
         let prefixes = reader.prefixes();
         let prompt = (!prefixes.is_empty()).then(|| {
             // Models and accounts have separate caches, even if they share a queue.

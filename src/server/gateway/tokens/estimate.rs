@@ -5,7 +5,6 @@ use axum::http::StatusCode;
 use super::Operation;
 use super::usage::Report;
 use crate::engine::model::cost::{Cost, TokenEstimate};
-use crate::engine::model::rate::{Niceness, RateLimit};
 use crate::gateway::TokenAccounting;
 
 /// The tokens that a request states or implies.
@@ -27,8 +26,6 @@ pub(super) struct Estimate {
     demand: Demand,
     /// The output tokens of an answer that has no stated maximum.
     usual_output: u64,
-    /// The most that fits in a window of each limit, beside its reserve.
-    ceiling: Cost,
 }
 
 impl Estimate {
@@ -37,18 +34,11 @@ impl Estimate {
         operation: Operation,
         accounting: TokenAccounting,
         usual_output: u32,
-        limits: &[RateLimit],
-        niceness: Niceness,
     ) -> Self {
         if operation != Operation::Generates {
             demand.answers = 0;
         }
-        let ceiling = limits.iter().fold(Cost::MAX, |ceiling, limit| {
-            let reserve = limit.headroom().kept_from(niceness);
-            let most = u64::from(limit.highest_count()).saturating_sub(reserve);
-            ceiling.min(Cost::MAX.with(limit.dimension(), most))
-        });
-        Self { accounting, demand, usual_output: usual_output.into(), ceiling }
+        Self { accounting, demand, usual_output: usual_output.into() }
     }
 
     /// The estimated input, including what may be cached.
@@ -57,12 +47,8 @@ impl Estimate {
     }
 
     /// What to charge if the platform reads `cached` tokens of the input from its cache.
-    ///
-    /// It is at most a window of each limit, because estimates are rough: the platform may accept a
-    /// request that seems too large. An operator's limit may be lower than those of the upstream.
-    /// Then the acquire ends with [`CostOverLimit`](crate::client::AcquireError::CostOverLimit).
     pub(super) fn charge(&self, cached: u64) -> TokenEstimate {
-        let Self { accounting, demand, usual_output, ceiling } = *self;
+        let Self { accounting, demand, usual_output } = *self;
         let input = demand.input.saturating_sub(cached).max(1);
         let each = match (accounting, demand.max_output) {
             (TokenAccounting::Openai | TokenAccounting::Azure, Some(maximum)) => maximum,
@@ -75,12 +61,8 @@ impl Estimate {
             TokenAccounting::Openai => input.max(output),
             TokenAccounting::Azure | TokenAccounting::Usage => input.saturating_add(output),
         };
-        let fit = |tokens: u64, most| Some(u32::try_from(tokens.min(most)).unwrap_or(u32::MAX));
-        TokenEstimate {
-            tokens: fit(tokens, ceiling.tokens),
-            input: fit(input, ceiling.input_tokens),
-            output: fit(output, ceiling.output_tokens),
-        }
+        let stated = |tokens: u64| Some(u32::try_from(tokens).unwrap_or(u32::MAX));
+        TokenEstimate { tokens: stated(tokens), input: stated(input), output: stated(output) }
     }
 
     /// The cost of a call that was `charged`, and whose response is not a success.

@@ -58,6 +58,7 @@ impl Acquirer {
             ..wanted.request(Patience::Endless)
         };
         request.terms.retryable = true;
+        request.terms.cost = place.cap.apply(request.terms.cost);
         let called_at = clock.now();
         let mut waited = place.began_at.map(|at| called_at.saturating_since(at));
         async move {
@@ -99,6 +100,7 @@ impl Acquirer {
         place: Place,
         acquiring: Acquiring,
     ) -> impl Future<Output = Option<Box<Ticket>>> + Send + 'static {
+        let cap = place.cap.clone();
         let deferring = self.acquire(wanted, place, End::Defer);
         let acquirer = self.clone();
         let wanted = wanted.clone();
@@ -117,7 +119,8 @@ impl Acquirer {
             };
             // The owner keeps room for the holder of a ticket until it has come back once, but most
             // clients never do. The ticket stays valid.
-            let place = Place { ticket: Some(ticket.clone()), ..Place::new(RequestId::random()) };
+            let place =
+                Place { ticket: Some(ticket.clone()), cap, ..Place::new(RequestId::random()) };
             give_back(acquirer.acquire(&wanted, place, End::Refuse(Duration::ZERO))).await;
             Some(ticket.clone())
         }

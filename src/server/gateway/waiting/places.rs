@@ -21,6 +21,7 @@ use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 
 use super::Wanted;
+use super::cap::Cap;
 use crate::clock;
 use crate::engine::base::time::Timestamp;
 use crate::engine::model::cost::TokenEstimate;
@@ -40,6 +41,7 @@ pub(in crate::gateway) struct Place {
     pub began_at: Option<Timestamp>,
     /// The estimate that `id` was queued with, if the request's estimate can change.
     pub tokens: Option<TokenEstimate>,
+    pub cap: Cap,
     /// `None` for a place at the end of the queue.
     pub ticket: Option<Box<Ticket>>,
 }
@@ -48,7 +50,7 @@ impl Place {
     /// The end of the queue.
     pub(super) fn new(id: RequestId) -> Self {
         let attempt = Attempt::new(rand::random());
-        Self { id, attempt, began_at: None, tokens: None, ticket: None }
+        Self { id, attempt, began_at: None, tokens: None, cap: Cap::default(), ticket: None }
     }
 
     /// Takes the place of a ticket, as a new call. An owner would take a request with an age for

@@ -12,6 +12,7 @@ use tokio::sync::watch;
 
 use super::Wanted;
 use super::acquirer::{Acquirer, Acquiring, End};
+use super::cap::Cap;
 use super::places::{Identity, IssuedTicket, Place, Places};
 use super::room::Room;
 use crate::client::{AcquireError, Hold, PermitRef, ReconcileError};
@@ -161,11 +162,57 @@ impl Queue {
         wanted: &Wanted,
         turns: &mut Turns,
     ) -> Result<HeldPermit, GatewayError> {
+        loop {
+            match self.wait_with_cap(wanted, turns).await {
+                Err(GatewayError::Acquire(error)) if turns.place.cap.lower(wanted, &error) => {}
+                Ok(permit) if turns.place.cap.is_set() => {
+                    let checking = Box::pin(self.keep_if_capped(wanted, turns, permit));
+                    if let Some(permit) = checking.await {
+                        return Ok(permit);
+                    }
+                }
+                outcome => return outcome,
+            }
+        }
+    }
+
+    /// Returns the permit of a request whose estimate was cut, if its limits still need that.
+    ///
+    /// After a limit was raised, several such requests would fit into one window. So the request
+    /// gives its slot back, and waits at the same position with its full estimate.
+    async fn keep_if_capped(
+        &self,
+        wanted: &Wanted,
+        turns: &mut Turns,
+        permit: HeldPermit,
+    ) -> Option<HeldPermit> {
+        for (dimension, most) in turns.place.cap.amounts() {
+            let mut larger = wanted.request(Patience::Never);
+            larger.terms.cost = permit.grant().cost.with(dimension, most + 1);
+            let refusal =
+                self.acquirer.slots.acquire(&larger).await.map(HeldPermit::give_back).err();
+            let refusal = refusal.as_ref().map(AcquireError::without_scope);
+            if !matches!(refusal, Some(AcquireError::CostOverLimit { .. })) {
+                turns.place.cap = Cap::default();
+                turns.begin_again_at(Some(Ticket::of_grant(permit.grant())));
+                permit.give_back();
+                return None;
+            }
+        }
+        Some(permit)
+    }
+
+    async fn wait_with_cap(
+        &self,
+        wanted: &Wanted,
+        turns: &mut Turns,
+    ) -> Result<HeldPermit, GatewayError> {
         let _waiting = match (!turns.is_counted).then(|| self.room.enter(wanted)).transpose() {
             Ok(waiting) => waiting,
             // It may have no need to wait. Then those of other upstreams or scopes do not stop it.
             Err(full) if !wanted.is_limited || wanted.scoping.is_some() => {
-                let request = wanted.request(Patience::Never);
+                let mut request = wanted.request(Patience::Never);
+                request.terms.cost = turns.place.cap.apply(request.terms.cost);
                 return match Box::pin(self.acquirer.slots.acquire(&request)).await {
                     Err(error) if matches!(error.without_scope(), AcquireError::NotNow { .. }) => {
                         Err(full)

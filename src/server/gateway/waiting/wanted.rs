@@ -33,6 +33,8 @@ pub(in crate::gateway) struct Wanted {
     pub body_bytes: usize,
     pub(super) units: u32,
     pub(super) tokens: TokenEstimate,
+    /// Whether `tokens` is an estimate, and not stated by a route.
+    pub is_estimated: bool,
     /// Replaces `tokens` if the platform may have a part of the input in its cache.
     pub prompt: Option<Arc<Prompt>>,
     /// `None` if the usage of calls cannot lower their estimates.
@@ -67,6 +69,7 @@ impl Wanted {
             body_bytes: 0,
             units,
             tokens,
+            is_estimated: false,
             prompt: None,
             open: None,
             upstream: name.into(),

@@ -7,16 +7,13 @@ mod requests;
 mod responses;
 mod shared_cases;
 
-use std::time::Duration;
-
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 
 use super::Operation;
 use super::estimate::Estimate;
 use super::request::{Received, RequestReader};
 use super::usage::{Report, Usage, UsageReader};
-use crate::engine::model::cost::{Cost, Dimension, TokenEstimate};
-use crate::engine::model::rate::{Niceness, RateLimit};
+use crate::engine::model::cost::{Cost, TokenEstimate};
 use crate::gateway::TokenAccounting;
 
 const ACCOUNTINGS: [TokenAccounting; 3] =
@@ -40,9 +37,9 @@ fn read(body: &[u8]) -> RequestReader {
     read_with(&[], body, 0)
 }
 
-/// The estimate without limits, for 1000 output tokens if no maximum is stated.
+/// The estimate for 1000 output tokens if no maximum is stated.
 fn estimate_of(request: &RequestReader, accounting: TokenAccounting) -> Estimate {
-    Estimate::new(request.demand(), Operation::Generates, accounting, 1000, &[], Niceness::URGENT)
+    Estimate::new(request.demand(), Operation::Generates, accounting, 1000)
 }
 
 fn estimate(body: &[u8], accounting: TokenAccounting) -> TokenEstimate {
@@ -109,34 +106,4 @@ fn case_18_an_image_counts_1000_tokens_however_large_it_is() {
     let image = "A".repeat(4 << 20);
     let body = format!(r#"{{"image_url":"data:image/png;base64,{image}"}}"#);
     assert_eq!(estimate(body.as_bytes(), TokenAccounting::Usage).input, Some(1000));
-}
-
-#[test]
-fn an_estimate_above_a_window_is_the_window() {
-    let minute = Duration::from_secs(60);
-    let limit =
-        |count, dimension| RateLimit::new(count, minute).map(|limit| limit.counting(dimension));
-    let limits = [limit(1, Dimension::Units).unwrap(), limit(700, Dimension::Tokens).unwrap()];
-    let body = read(br#"{"max_tokens": 9e9, "n": 3, "max_output_tokens": 400}"#);
-    let whole = Estimate::new(
-        body.demand(),
-        Operation::Generates,
-        TokenAccounting::Azure,
-        1000,
-        &limits,
-        Niceness::URGENT,
-    )
-    .charge(0);
-    assert_eq!(whole, TokenEstimate { tokens: Some(700), input: Some(1), output: Some(1200) });
-}
-
-#[test]
-fn an_estimate_leaves_the_reserve_that_binds_its_call() {
-    let limits = ["700/1m:tokens:reserve=70".parse().unwrap()];
-    let demand = read(br#"{"max_tokens": 9000}"#).demand();
-    let azure = TokenAccounting::Azure;
-    let tokens = [0, 3].map(Niceness::new).map(|niceness| {
-        Estimate::new(demand, Operation::Generates, azure, 1000, &limits, niceness).charge(0).tokens
-    });
-    assert_eq!(tokens, [Some(700), Some(630)]);
 }

@@ -1,5 +1,7 @@
 //! Which requests share a cached prefix.
 
+use std::time::Duration;
+
 use serde_json::{Value, json};
 
 use super::*;

@@ -42,9 +42,7 @@ fn every_form_of_input_is_estimated() {
     for case in cases("requests") {
         let demand = read(case["body"].to_string().as_bytes()).demand();
         for accounting in ACCOUNTINGS {
-            let charge =
-                Estimate::new(demand, operation(&case), accounting, 1000, &[], Niceness::URGENT)
-                    .charge(0);
+            let charge = Estimate::new(demand, operation(&case), accounting, 1000).charge(0);
             assert_eq!(case["input"], charge.input.unwrap(), "{}", case["name"]);
             assert_eq!(
                 case["tokens"][accounting.name()],

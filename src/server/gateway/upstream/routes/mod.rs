@@ -103,6 +103,13 @@ impl Routes {
         self.queues.iter().filter_map(|queues| queues.names.fixed_name())
     }
 
+    /// The tokens of a call that is neither counted nor given any by its route. If other routes
+    /// have fixed tokens, these are points, of which a call costs 1 by default as it does of units.
+    pub(in crate::gateway) fn usual_tokens(&self) -> TokenEstimate {
+        let points = self.routes.iter().any(|route| route.fixed_tokens.is_some()).then_some(1);
+        TokenEstimate { tokens: points, input: points, output: points }
+    }
+
     /// Whether a route can name this queue.
     pub(super) fn has_queue(&self, queue: &str) -> bool {
         self.queues.iter().any(|queues| queues.names.has(queue))
