@@ -3,6 +3,7 @@
 
 use std::time::{Duration, Instant};
 
+use reqwest::redirect::Policy;
 use reqwest_middleware::ClientBuilder;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;
@@ -20,8 +21,10 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let connection_of = move |request: &reqwest::Request| {
         Connection::new("http", request.url().host_str()?, limit).ok()
     };
-    let client = ClientBuilder::new(reqwest::Client::new())
-        .with(ThrottleMiddleware::new(node.throttler(), connection_of))
+    // The middleware follows redirects in place of reqwest, so that each waits for a slot.
+    let plain = reqwest::Client::builder().redirect(Policy::none()).build()?;
+    let client = ClientBuilder::new(plain)
+        .with(ThrottleMiddleware::new(node.throttler(), connection_of).with_redirects(10))
         .build();
     let began = Instant::now();
     let mut requests = tokio::task::JoinSet::new();

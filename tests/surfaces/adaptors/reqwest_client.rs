@@ -174,6 +174,27 @@ async fn each_redirect_takes_a_slot() {
 }
 
 #[tokio::test]
+async fn a_redirect_that_the_client_follows_itself_counts_and_fails_if_it_is_throttled() {
+    let node = Node::start(NodeConfig::in_memory()).await.unwrap();
+    let platform = Platform::start().await;
+    let hourly = connection("followed", 4, HOUR);
+    let connection_of = move |request: &reqwest::Request| {
+        (request.url().path().split('/').nth(2) != Some("free")).then(|| hourly.clone())
+    };
+    let middleware = Middleware::new(node.throttler(), Box::new(connection_of));
+    let following = reqwest::Client::builder().no_proxy().build().unwrap();
+    let client = ClientBuilder::new(following).with(impatient(middleware)).build();
+    let get = |path: &str| client.get(format!("{}{path}", platform.url)).send();
+    for path in ["/302//location=/200", "/302/free/location=/200"] {
+        let error = get(path).await.unwrap_err();
+        assert!(error.to_string().contains("Policy::none()"), "{error}");
+    }
+    assert_eq!(get("/302//location=/200/free").await.unwrap().status(), 200);
+    assert_eq!(platform.seen().len(), 6);
+    assert!(matches!(get("/200").await.map_err(cause), Err(AcquireError::NotNow { .. })));
+}
+
+#[tokio::test]
 async fn tokens_come_back_after_an_error_and_are_corrected_by_the_caller() {
     let node = Node::start(NodeConfig::in_memory()).await.unwrap();
     let platform = Platform::start().await;

@@ -7,7 +7,7 @@ mod timeout;
 
 use std::fmt;
 use std::pin::pin;
-use std::sync::{Arc, Once};
+use std::sync::Arc;
 use std::time::Duration;
 
 use http::Extensions;
@@ -33,6 +33,11 @@ type TokensOf = fn(&Request) -> (u32, u32);
 /// middleware after a middleware that retries, so that each retry waits for its own slot, and
 /// before one that signs, so that no credential expires in the queue. A request without a slot
 /// fails with [`Error::Middleware`], which contains an [`AcquireError`].
+///
+/// Build the client with `.redirect(Policy::none())`, and follow redirects
+/// [here](ThrottleMiddleware::with_redirects). A middleware cannot delay a redirect that reqwest
+/// follows itself, so a request fails if its response comes from another throttled URL. For the
+/// same reason, add this middleware after one that changes the host or the path.
 ///
 /// The timeout of a request includes its wait. That of a client is not visible to a middleware, and
 /// begins after the wait. See also [`ThrottleMiddleware::with_reqwest_timeouts`].
@@ -126,8 +131,28 @@ where
         }
     }
 
-    /// Sends one request in its turn.
+    /// Sends one request, and fails if the client has made a further, throttled call for it.
     async fn send(
+        &self,
+        request: Request,
+        extensions: &mut Extensions,
+        next: Next<'_>,
+    ) -> Result<Response, Error> {
+        let original = redirect::Original::of(&request);
+        let response = self.send_in_turn(request, extensions, next).await?;
+        let Some(mut followed) = original.followed_by_client(&response) else {
+            return Ok(response);
+        };
+        let Some(connection) = (self.connection_of)(&followed) else { return Ok(response) };
+        // The response may have a concurrency slot of the same connection.
+        drop(response);
+        // The platform has counted the call, so later calls must wait for it if that is possible.
+        drop(self.acquire(&connection, &mut followed).await);
+        Err(Error::middleware(redirect::Unthrottled::to(followed.url())))
+    }
+
+    /// Sends one request in its turn.
+    async fn send_in_turn(
         &self,
         mut request: Request,
         extensions: &mut Extensions,
@@ -138,7 +163,6 @@ where
         };
         let acquired = self.acquire(&connection, &mut request).await;
         let mut permit = acquired.map_err(|error| self.error_of(error, &request))?;
-        let url = request.url().clone();
         let response = permit
             .run_held(&connection, pin!(next.run(request, extensions)), Result::is_ok)
             .await
@@ -151,9 +175,6 @@ where
         }
         let hold = permit.take_hold();
         let permit = self.tokens_of.map(|_| permit);
-        if response.url().path() != url.path() || response.url().origin() != url.origin() {
-            warn_of_redirects();
-        }
         let (mut response, refusal) = read_refusal(response).await;
         if let Some(refusal) = refusal {
             self.pause(&connection, refusal).await;
@@ -246,16 +267,6 @@ async fn read_refusal(response: Response) -> (Response, Option<Refusal>) {
     let (response, start) = peek::peek(response).await;
     let refusal = refusal::read(response.status(), response.headers(), &start, clock::wall_now());
     (response, refusal)
-}
-
-fn warn_of_redirects() {
-    static WARNED: Once = Once::new();
-    WARNED.call_once(|| {
-        events::warn!(
-            "a client has followed a redirect without a slot; build it with Policy::none(), and \
-             use ThrottleMiddleware::with_redirects"
-        );
-    });
 }
 
 impl<C> fmt::Debug for ThrottleMiddleware<C> {

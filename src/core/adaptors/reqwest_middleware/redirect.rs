@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use reqwest::header::{self, HeaderName};
-use reqwest::{Method, Request, Response};
+use reqwest::{Method, Request, Response, Url};
+use thiserror::Error;
 
 /// What describes a body, and goes with it.
 const OF_THE_BODY: [HeaderName; 4] = [
@@ -16,6 +17,23 @@ const OF_THE_BODY: [HeaderName; 4] = [
 /// What another origin must not get.
 const OF_THE_ORIGIN: [HeaderName; 4] =
     [header::AUTHORIZATION, header::COOKIE, header::PROXY_AUTHORIZATION, header::HOST];
+
+/// The error of a request whose redirect the client has followed itself.
+#[derive(Debug, Error)]
+#[error(
+    "the client has followed a redirect to {origin} without a slot, and each call needs one: build \
+     the client with redirect(Policy::none()), and use ThrottleMiddleware::with_redirects"
+)]
+pub(super) struct Unthrottled {
+    /// The rest of the URL may have a secret.
+    origin: String,
+}
+
+impl Unthrottled {
+    pub(super) fn to(url: &Url) -> Self {
+        Self { origin: url.origin().ascii_serialization() }
+    }
+}
 
 /// A copy of a request that is about to be sent.
 pub(super) struct Original {
@@ -34,6 +52,25 @@ impl Original {
         };
         let whole = request.try_clone().map(|request| Self { request, has_lost_body: false });
         whole.unwrap_or_else(without_body)
+    }
+
+    /// Returns the request at the URL of `response`, if the client has followed a redirect to it.
+    ///
+    /// Further parameters are no sign of a redirect, because a later middleware may sign with them.
+    pub(super) fn followed_by_client(self, response: &Response) -> Option<Request> {
+        let mut request = self.request;
+        let sent = request.url();
+        let answered = response.url();
+        let is_kept = |pair| answered.query_pairs().any(|other| other == pair);
+        let is_same = sent.origin() == answered.origin()
+            && sent.path() == answered.path()
+            && (sent.query() == answered.query() || sent.query_pairs().all(is_kept));
+        // A response that a middleware has made up, as a cache does, has a placeholder for its URL.
+        if is_same || answered.host_str() == Some("no.url.provided.local") {
+            return None;
+        }
+        request.url_mut().clone_from(answered);
+        Some(request)
     }
 
     /// Returns the next request, or `None` if `response` is no redirect that can be followed. The
