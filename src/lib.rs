@@ -132,7 +132,7 @@ pub fn with_serde_layout_0_1<T>(work: impl FnOnce() -> T) -> T {
 pub mod adaptors {
     #[cfg(feature = "tower")]
     pub use turnstile_core::adaptors::{
-        BoxingErrors, Observer, ThrottleLayer, Throttled, ThrottledError,
+        BoxingErrors, Estimator, Observer, ThrottleLayer, Throttled, ThrottledError,
     };
     #[cfg(feature = "reqwest-middleware")]
     pub use turnstile_core::adaptors::{ThrottleMiddleware, take_permit};

@@ -114,3 +114,19 @@ async fn a_tower_service_charges_the_scopes_of_each_request() {
     }
     node.shutdown().await;
 }
+
+#[tokio::test]
+async fn a_tower_service_charges_the_tokens_of_each_request() {
+    let node = Node::start(NodeConfig::in_memory()).await.unwrap();
+    let limit: RateLimit = "1000/1h:tokens".parse().unwrap();
+    let model = Connection::new("test", "model", limit).unwrap();
+    let layer = ThrottleLayer::new(node.throttler(), |_: &u32| Some(model.clone()))
+        .with_tokens(|input: &u32| (*input, 100));
+    let inner = service_fn(async |input: u32| Ok::<_, Infallible>(input));
+    ServiceBuilder::new().layer(layer).service(inner).oneshot(600).await.unwrap();
+    for (tokens, has_capacity) in [(301, false), (300, true)] {
+        let tried = node.throttler().request(&model).tokens(tokens).try_patiently().await;
+        assert_eq!(tried.unwrap().is_some(), has_capacity, "{tokens}");
+    }
+    node.shutdown().await;
+}

@@ -210,6 +210,17 @@ async fn tokens_come_back_after_an_error_and_are_corrected_by_the_caller() {
     assert!(matches!(get("/200").await.map_err(cause), Err(AcquireError::NotNow { .. })));
 }
 
+#[tokio::test]
+async fn a_request_that_only_reads_uses_no_tokens() {
+    let node = Node::start(NodeConfig::in_memory()).await.unwrap();
+    let platform = Platform::start().await;
+    let limit = RateLimit::new(1, HOUR).unwrap().counting(Dimension::Tokens);
+    let client = client(&node, Connection::new("test", "model", limit).unwrap(), impatient);
+    for _ in 0..2 {
+        client.get(format!("{}/200", platform.url)).send().await.unwrap();
+    }
+}
+
 /// Signs each request with the time at which it passes.
 struct Signer(Instant);
 

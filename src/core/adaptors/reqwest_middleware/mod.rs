@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use http::Extensions;
 use parking_lot::Mutex;
-use reqwest::{Request, Response};
+use reqwest::{Method, Request, Response};
 use reqwest_middleware::{Error, Middleware, Next};
 
 use crate::client::{AcquireError, Connection, MAX_PAUSE, Observation, Permit, Throttler};
@@ -104,6 +104,8 @@ where
 
     /// Charges each request the input tokens and the most output tokens that `tokens_of` returns.
     /// They come back if the response is a 4xx or a refusal. Otherwise see [`take_permit`].
+    ///
+    /// A limit on tokens needs this for all requests but those that read or delete, which use none.
     #[must_use]
     pub const fn with_tokens(mut self, tokens_of: fn(&Request) -> (u32, u32)) -> Self {
         self.tokens_of = Some(tokens_of);
@@ -206,6 +208,8 @@ where
         }
         if let Some((input, output)) = self.tokens_of.map(|tokens_of| tokens_of(request)) {
             wanted = wanted.input_output_tokens(input, output);
+        } else if request.method().is_safe() || request.method() == Method::DELETE {
+            wanted = wanted.input_output_tokens(0, 0);
         }
         let Some(timeout) = request.timeout_mut() else { return wanted.acquire().await };
         let clock = self.throttler.clock();

@@ -16,10 +16,11 @@ use crate::client::{AcquireError, Connection, Observation, Permit, Throttler};
 
 /// A layer that makes the requests of a service wait for a slot. See [`Throttled`].
 #[derive(Clone)]
-pub struct ThrottleLayer<C, O = ()> {
+pub struct ThrottleLayer<C, O = (), T = ()> {
     throttler: Throttler,
     connection_of: C,
     observer: O,
+    estimator: T,
 }
 
 /// A service whose requests wait for a slot of their connection. The permit and its hold last until
@@ -29,11 +30,12 @@ pub struct ThrottleLayer<C, O = ()> {
 /// request occupies no capacity of the inner service, such as a place of a concurrency limit.
 /// Dropping the response future leaves the queue.
 #[derive(Clone)]
-pub struct Throttled<S, C, O = ()> {
+pub struct Throttled<S, C, O = (), T = ()> {
     inner: S,
     throttler: Throttler,
     connection_of: C,
     observer: O,
+    estimator: T,
 }
 
 /// The error of a [`Throttled`] service.
@@ -55,19 +57,33 @@ impl<C> ThrottleLayer<C> {
     /// Creates a layer that uses this throttler. `connection_of` receives a reference to the
     /// request and returns its [`Connection`], if it has one.
     pub const fn new(throttler: Throttler, connection_of: C) -> Self {
-        Self { throttler, connection_of, observer: () }
+        Self { throttler, connection_of, observer: (), estimator: () }
     }
+}
 
+impl<C, T> ThrottleLayer<C, (), T> {
     /// Reports each response to the limits that [follow](crate::Follow) their platform. The layer
     /// does not know the type of responses, so `observation_of` reads them. For HTTP, it returns
     /// `Observation::of_response(response.status().as_u16(), response.headers())`.
-    pub fn observing<R, O: Fn(&R) -> Observation>(self, observation_of: O) -> ThrottleLayer<C, O> {
-        let Self { throttler, connection_of, observer: () } = self;
-        ThrottleLayer { throttler, connection_of, observer: observation_of }
+    pub fn observing<R, O: Fn(&R) -> Observation>(
+        self,
+        observation_of: O,
+    ) -> ThrottleLayer<C, O, T> {
+        let Self { throttler, connection_of, observer: (), estimator } = self;
+        ThrottleLayer { throttler, connection_of, observer: observation_of, estimator }
     }
 }
 
 impl<C, O> ThrottleLayer<C, O> {
+    /// Charges each request the input tokens and the most output tokens that `tokens_of` returns.
+    /// A limit on tokens needs this. The layer does not read responses, so the estimate stands.
+    pub fn with_tokens<R, T: Fn(&R) -> (u32, u32)>(self, tokens_of: T) -> ThrottleLayer<C, O, T> {
+        let Self { throttler, connection_of, observer, estimator: () } = self;
+        ThrottleLayer { throttler, connection_of, observer, estimator: tokens_of }
+    }
+}
+
+impl<C, O, T> ThrottleLayer<C, O, T> {
     /// Makes the service fail with a boxed error, as tower's own layers do. The box contains the
     /// unchanged error of the inner service, or an [`AcquireError`].
     pub const fn boxing_errors(self) -> BoxingErrors<Self> {
@@ -95,25 +111,46 @@ impl<R, F: Fn(&R) -> Observation + Clone + Send + 'static> Observer<R> for F {
     }
 }
 
-impl<S, C: Clone, O: Clone> Layer<S> for ThrottleLayer<C, O> {
-    type Service = Throttled<S, C, O>;
+/// Estimates requests for a [`ThrottleLayer`]: the function of [`ThrottleLayer::with_tokens`], or
+/// `()`, which has no estimate.
+pub trait Estimator<R> {
+    /// The input tokens of a request, and the most output tokens that it can cause.
+    fn estimate(&self, request: &R) -> Option<(u32, u32)>;
+}
 
-    fn layer(&self, inner: S) -> Throttled<S, C, O> {
+impl<R> Estimator<R> for () {
+    fn estimate(&self, _: &R) -> Option<(u32, u32)> {
+        None
+    }
+}
+
+impl<R, F: Fn(&R) -> (u32, u32)> Estimator<R> for F {
+    fn estimate(&self, request: &R) -> Option<(u32, u32)> {
+        Some(self(request))
+    }
+}
+
+impl<S, C: Clone, O: Clone, T: Clone> Layer<S> for ThrottleLayer<C, O, T> {
+    type Service = Throttled<S, C, O, T>;
+
+    fn layer(&self, inner: S) -> Self::Service {
         Throttled {
             inner,
             throttler: self.throttler.clone(),
             connection_of: self.connection_of.clone(),
             observer: self.observer.clone(),
+            estimator: self.estimator.clone(),
         }
     }
 }
 
-impl<S, C, O, R> Service<R> for Throttled<S, C, O>
+impl<S, C, O, T, R> Service<R> for Throttled<S, C, O, T>
 where
     S: Service<R> + Clone + Send + 'static,
     S::Future: Send,
     C: Fn(&R) -> Option<Connection>,
     O: Observer<S::Response>,
+    T: Estimator<R>,
     R: Send + 'static,
 {
     type Response = S::Response;
@@ -130,6 +167,7 @@ where
         let mut ready = std::mem::replace(&mut self.inner, clone);
         let throttler = self.throttler.clone();
         let connection = (self.connection_of)(&request);
+        let tokens = connection.as_ref().and_then(|_| self.estimator.estimate(&request));
         let observer = self.observer.clone();
         Box::pin(async move {
             let Some(connection) = connection else {
@@ -138,7 +176,8 @@ where
             // The ready service may have reserved capacity, which more urgent requests need first.
             let mut service = ready.clone();
             drop(ready);
-            let mut permit = acquire_and_ready(&throttler, &connection, &mut service).await?;
+            let mut permit =
+                acquire_and_ready(&throttler, &connection, tokens, &mut service).await?;
             let call = pin!(service.call(request));
             let output = permit.run_held(&connection, call, Result::is_ok).await;
             let response =
@@ -155,11 +194,16 @@ where
 async fn acquire_and_ready<S: Service<R>, R>(
     throttler: &Throttler,
     connection: &Connection,
+    tokens: Option<(u32, u32)>,
     service: &mut S,
 ) -> Result<Permit, ThrottledError<S::Error>> {
+    let wanted = || match tokens {
+        Some((input, output)) => throttler.request(connection).input_output_tokens(input, output),
+        None => throttler.request(connection),
+    };
     let clock = throttler.clock();
     let made_at = clock.now();
-    let permit = throttler.acquire(connection).await.map_err(ThrottledError::NotGranted)?;
+    let permit = wanted().acquire().await.map_err(ThrottledError::NotGranted)?;
     match permit.before_start(poll_fn(|context| service.poll_ready(context))).await {
         Some(Ok(())) => return Ok(permit),
         Some(Err(error)) => {
@@ -172,16 +216,16 @@ async fn acquire_and_ready<S: Service<R>, R>(
     // The request keeps the service ready this time, so it needs no third slot.
     poll_fn(|context| service.poll_ready(context)).await.map_err(ThrottledError::Service)?;
     let age = clock.now().saturating_since(made_at);
-    throttler.request(connection).acquire_again(age).await.map_err(ThrottledError::NotGranted)
+    wanted().acquire_again(age).await.map_err(ThrottledError::NotGranted)
 }
 
-impl<C, O> fmt::Debug for ThrottleLayer<C, O> {
+impl<C, O, T> fmt::Debug for ThrottleLayer<C, O, T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("ThrottleLayer").field("throttler", &self.throttler).finish_non_exhaustive()
     }
 }
 
-impl<S: fmt::Debug, C, O> fmt::Debug for Throttled<S, C, O> {
+impl<S: fmt::Debug, C, O, T> fmt::Debug for Throttled<S, C, O, T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Throttled").field("inner", &self.inner).finish_non_exhaustive()
     }
