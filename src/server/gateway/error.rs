@@ -68,6 +68,12 @@ impl GatewayError {
         scope.as_ref().map(ToString::to_string)
     }
 
+    /// Whether a limit counts tokens that the request has not stated.
+    pub(super) fn lacks_tokens(&self) -> bool {
+        let Self::Acquire(error) = self else { return false };
+        matches!(error.without_scope(), AcquireError::MissingTokens { .. })
+    }
+
     /// Whether the next slot is too far away.
     pub(super) fn is_not_now(&self) -> bool {
         let Self::Acquire(error) = self else { return false };

@@ -352,3 +352,24 @@ async fn requests_that_wait_while_their_limit_is_raised_are_charged_in_full() {
     expect_used(&node, 200_000).await;
     assert_eq!(upstream.heads(), 2);
 }
+
+#[tokio::test]
+async fn an_upstream_that_counts_no_tokens_keeps_to_the_limit_of_an_operator() {
+    let used = json!({ "input_tokens": 100_000, "output_tokens": 10_000 });
+    let upstream = Upstream::start(move |_, _| usage(&used)).await;
+    let node = Gateway::start(&upstream, json!({ "maxWaitSeconds": 60 })).await;
+    assert_eq!(post(&node, MESSAGES, &prompt(90_000)).await.status, 200);
+    assert_eq!(upstream.seen()[0].header("accept-encoding"), None);
+
+    node.set_limits(hourly_tokens(240_000)).await;
+    for used in [110_000, 220_000] {
+        assert_eq!(post(&node, MESSAGES, &prompt(90_000)).await.status, 200);
+        expect_used(&node, used).await;
+    }
+    let impatient = [JSON, "Turnstile-Max-Wait: 0"];
+    let body = prompt(90_000).to_string();
+    let third = node.start_request("POST", "/proxy/u/a", &impatient, body.as_bytes()).await;
+    assert_eq!(soon(read_response(third)).await.status, 429);
+    assert_eq!(node.get("/proxy/u/v1/models").await.status, 200);
+    expect_used(&node, 220_000).await;
+}

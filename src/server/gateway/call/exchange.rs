@@ -6,7 +6,9 @@ use axum::response::Response;
 use super::{Call, Sent, reserve};
 use crate::gateway::GatewayError;
 use crate::gateway::record::{Outcome, Record};
+use crate::gateway::request::headers::accept_plain_answer;
 use crate::gateway::response::answer::Answer;
+use crate::gateway::tokens::{Addressed, Content, Operation};
 use crate::refusal::Callers;
 
 impl Call {
@@ -38,6 +40,27 @@ impl Call {
         }
     }
 
+    /// Estimates a request whose upstream counts no tokens, because an operator or another caller
+    /// has put a limit on them. Only the owner knows such limits, and counting every request in
+    /// advance would slow down all other upstreams.
+    async fn count_tokens(&mut self, record: &mut Record) {
+        let upstream = &*self.upstream;
+        let operation =
+            Operation::of(&self.method, &upstream.url, &record.path, self.counts_tokens);
+        let content = Content::by_usage(upstream, operation);
+        let reader = content.read(&self.headers, self.body.received(), self.body.unread()).await;
+        let key = self.wanted.connection.key();
+        let addressed = Addressed { key, path: &record.path, headers: &self.headers };
+        let charge = content.charge(&self.gateway, &reader, addressed);
+        self.wanted.tokens = charge.tokens;
+        self.wanted.prompt = charge.prompt;
+        self.wanted.open = charge.open;
+        record.settlement = charge.settlement;
+        if record.settlement.is_some() {
+            accept_plain_answer(&mut self.headers);
+        }
+    }
+
     async fn answer(&mut self, record: &mut Record) -> Result<Answer, GatewayError> {
         let mut refusal = None;
         let mut unannounced = 0;
@@ -48,6 +71,10 @@ impl Call {
                 // The next slot is too far away. The upstream's own refusal says more than ours.
                 Err(error) if error.is_not_now() && refusal.is_some() => {
                     return refusal.ok_or(GatewayError::Stopping);
+                }
+                Err(error) if error.lacks_tokens() && self.wanted.tokens.tokens.is_none() => {
+                    Box::pin(self.count_tokens(record)).await;
+                    continue;
                 }
                 Err(error) => return Err(error),
             };

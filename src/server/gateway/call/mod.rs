@@ -58,6 +58,8 @@ pub(super) struct Call {
     pub answer_within: Option<Duration>,
     pub request_id: ClientRequestId,
     called_as: CalledAs,
+    /// Whether the route overrides that the call uses tokens.
+    counts_tokens: Option<bool>,
     /// Whether the client may get an early response, which is a stream of events.
     wants_events: bool,
     /// Whether it can be merged with others.
@@ -169,6 +171,7 @@ impl Call {
             request_id: options.request_id.unwrap_or_else(|| turns.id().into()),
             answer_within: options.answer_within,
             called_as,
+            counts_tokens: counts,
             wants_events,
             is_mergeable,
             is_relayed: record.is_relayed,

@@ -25,6 +25,8 @@ const MAX_READ_AT_ONCE: usize = 128 * 1024;
 #[derive(Debug, Clone, Copy)]
 pub(in crate::gateway) struct Content<'a> {
     upstream: &'a Upstream,
+    /// `None` if tokens are not counted.
+    accounting: Option<TokenAccounting>,
     /// `None` if it makes no difference to the upstream.
     operation: Option<Operation>,
 }
@@ -57,7 +59,12 @@ impl<'a> Content<'a> {
         operation: impl FnOnce() -> Operation,
     ) -> Self {
         let is_needed = upstream.tokens.is_some() || upstream.is_model_a_part;
-        Self { upstream, operation: is_needed.then(operation) }
+        Self { upstream, accounting: upstream.tokens, operation: is_needed.then(operation) }
+    }
+
+    /// Counts what a call uses, although its upstream states no way to count.
+    pub(in crate::gateway) const fn by_usage(upstream: &'a Upstream, operation: Operation) -> Self {
+        Self { upstream, accounting: Some(TokenAccounting::Usage), operation: Some(operation) }
     }
 
     /// How much of the body must arrive before the request waits.
@@ -73,7 +80,7 @@ impl<'a> Content<'a> {
     }
 
     fn counted(self) -> Option<(TokenAccounting, Operation)> {
-        self.upstream.tokens.zip(self.operation.filter(|operation| operation.uses_tokens()))
+        self.accounting.zip(self.operation.filter(|operation| operation.uses_tokens()))
     }
 
     /// Reads the part of the body that has arrived.
@@ -108,7 +115,7 @@ impl<'a> Content<'a> {
         request: Addressed<'_>,
     ) -> Charge {
         let Some((accounting, operation)) = self.counted() else {
-            let tokens = match self.upstream.tokens {
+            let tokens = match self.accounting {
                 Some(_) => TokenEstimate { tokens: Some(0), input: Some(0), output: Some(0) },
                 None => self.upstream.routes.usual_tokens(),
             };

@@ -32,7 +32,7 @@ pub(in crate::gateway) struct Wanted {
     /// The memory that the body takes while the request waits.
     pub body_bytes: usize,
     pub(super) units: u32,
-    pub(super) tokens: TokenEstimate,
+    pub tokens: TokenEstimate,
     /// Whether `tokens` is an estimate, and not stated by a route.
     pub is_estimated: bool,
     /// Replaces `tokens` if the platform may have a part of the input in its cache.
