@@ -161,18 +161,21 @@ fn a_cost_above_the_count_goes_alone_and_only_one_above_the_bound_is_refused() {
 #[test]
 fn a_cost_above_the_count_is_told_when_up_to_has_capacity_for_it() {
     let mut callers = Callers::new("10/1m:follow:leave=0%:up-to=50");
-    callers.like.terms.cost = Cost::of(30);
-    callers.ask(1);
-    callers.answer(0, until(left(10, 10), MINUTE));
+    // The first reading shows that the remainder does not lag, so the later calls were free.
+    for (number, (cost, remaining)) in [(1, 9), (1, 10), (30, 10)].into_iter().enumerate() {
+        callers.like.terms.cost = Cost::of(cost);
+        callers.ask(1);
+        callers.answer(number, until(left(remaining, 10), MINUTE));
+    }
     callers.like.patience = Patience::Never;
-    assert_eq!(callers.ask(1), 1);
+    assert_eq!(callers.ask(1), 3);
     let [Refusal::NotNow { retry_after, blocked_by, .. }] = &callers.refusals[..] else {
         panic!("{:?}", callers.refusals);
     };
     assert!(*retry_after > MINUTE - SECOND, "{retry_after:?}");
     assert!(matches!(blocked_by, Blocker::Limit { .. }), "{blocked_by:?}");
-    callers.like.terms.cost = Cost::of(20);
-    assert_eq!(callers.ask(1), 2);
+    callers.like.terms.cost = Cost::of(18);
+    assert_eq!(callers.ask(1), 4);
 }
 
 /// One token of GitHub has shown two counters in turn, and a reset that wobbles.
@@ -288,6 +291,29 @@ fn free_calls_exceed_the_count_but_not_up_to_nor_a_lagging_remainder() {
         }
         assert_eq!(callers.grants.len(), expected, "{stated}, {source}");
         assert_eq!(callers.owner.replica.ledger.limit_violations(), 0);
+    }
+}
+
+#[test]
+fn a_remainder_that_lags_admits_no_call_beyond_the_size() {
+    for (stated, has_reset) in [(40, true), (40, false), (10, true), (10, false)] {
+        for calls_per_second in [1, 2, 10, 50] {
+            let mut callers = Callers::new(&format!("{stated}/1h:follow:leave=0%"));
+            let gap = SECOND / calls_per_second;
+            for number in 0..60 {
+                let index = usize::try_from(number).unwrap();
+                if callers.ask(1) > index {
+                    // The remainder lacks the calls of the last second, including this call.
+                    let counted = (number + 1_u32).saturating_sub(calls_per_second);
+                    let reading = left(40_u32.saturating_sub(counted), 40);
+                    let reset = HOUR - gap * number;
+                    callers.answer(index, if has_reset { until(reading, reset) } else { reading });
+                }
+                callers.wait(gap);
+            }
+            let case = format!("{stated} stated, {calls_per_second} a second, reset: {has_reset}");
+            assert_eq!(callers.grants.len(), 40, "{case}");
+        }
     }
 }
 

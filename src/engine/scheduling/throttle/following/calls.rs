@@ -28,6 +28,10 @@ const LONGEST_REORDERING: Duration = Duration::from_millis(500);
 /// is uncertain.
 const REORDERINGS_PER_WINDOW: u32 = 16;
 
+/// A platform may take this long to include a call in its remainder, for example because it sums
+/// up the counters of several servers every second.
+const LONGEST_LAG: Duration = Duration::from_secs(2);
+
 #[derive(Debug, Default)]
 pub(super) struct Calls {
     /// In the order of their numbers.
@@ -78,6 +82,8 @@ pub(super) struct ReadCall {
     pub overtaken: i64,
     /// What was granted just after this call, and may have reached the platform before it.
     pub overtaking: i64,
+    /// This call and the calls before it that a lagging remainder may not include yet.
+    pub recent: i64,
 }
 
 fn reordering_time(limit: &RateLimit) -> Duration {
@@ -162,6 +168,8 @@ impl Calls {
         let was_open = |other: &&Call| other.reported_after.is_none_or(|last| last >= number);
         let amount = |call: &Call| i64::from(call.amount);
         let before = self.all.range(..position).rev().take_while(is_near);
+        let settled = self.all.partition_point(|earlier| earlier.at + LONGEST_LAG < call.at);
+        let first_recent = self.all.get(settled).unwrap_or(call);
         let since_reading = call.total.wrapping_sub(self.read_total);
         let since_resize = call.total.wrapping_sub(self.resized_total).max(0);
         Ok(ReadCall {
@@ -175,16 +183,17 @@ impl Calls {
             later: self.total.wrapping_sub(call.total),
             overtaken: before.filter(was_open).map(amount).sum(),
             overtaking: self.all.range(position + 1..).take_while(is_near).map(amount).sum(),
+            recent: call.total.wrapping_sub(first_recent.total).max(0) + amount(first_recent),
         })
     }
 
     /// Makes a call's reading the last reading, by which the platform counts up to `counted` of our
     /// calls. Forgets the grants that no later reading needs.
-    pub(super) fn accept(&mut self, limit: &RateLimit, call: ReadCall, counted: i64) {
+    pub(super) fn accept(&mut self, call: ReadCall, counted: i64) {
         self.read = call.number;
         self.read_total = call.total;
         self.uncounted = call.total.wrapping_sub(counted);
-        let is_done = |earlier: &mut Call| earlier.at + reordering_time(limit) < call.granted_at;
+        let is_done = |earlier: &mut Call| earlier.at + LONGEST_LAG < call.granted_at;
         while !Fault::StaleReadingUsed.is_planted() && self.all.pop_front_if(is_done).is_some() {}
     }
 

@@ -3,6 +3,9 @@
 //! The current remainder is the reported one, less all later calls, plus a bucket's refill. That
 //! figure is uncertain by the calls that may have reached the platform in another order. Within
 //! this uncertainty our own figure stays, because our figure has counted every call exactly once.
+//!
+//! A remainder that lags looks like free calls. So recent calls are uncertain too, unless the
+//! platform has shown that it counts calls promptly.
 
 use std::time::Duration;
 
@@ -23,6 +26,8 @@ pub(super) struct Revision<'a> {
     pub reading: &'a Reading,
     pub call: ReadCall,
     pub is_refusal: bool,
+    /// Whether the platform counted calls promptly before this reading.
+    pub was_prompt: bool,
 }
 
 impl Revision<'_> {
@@ -42,9 +47,6 @@ impl Revision<'_> {
         let Self { limit, now, reading, .. } = *self;
         // The guard covers the way of the next call, and clocks that run at different rates.
         let lasts = self.reset().map_or(limit.span(), |time| time.saturating_add(limit.guard()));
-        // Some imitations of OpenAI's headers report a full bucket after every call.
-        let may_lag = reading.source.is_some_and(Source::may_lag)
-            || self.fills_in().is_some() && reading.used() == 0;
         Budget {
             size: reading.limit,
             capacity: self.fills_in().map_or_else(|| self.window(), |time| self.bucket(time)),
@@ -52,13 +54,20 @@ impl Revision<'_> {
             changed_at: now,
             ends_at: now + lasts.min(limit.span()),
             max_pause: max_pause.min(self.longest_stop()),
-            authority: if may_lag || !self.has_known_window() {
+            authority: if self.is_unreliable() || !self.has_known_window() {
                 Authority::Restricts
             } else {
                 Authority::Decides
             },
             ignored: Vec::new(),
         }
+    }
+
+    /// Whether the remainder may lag without a bound, and so admits no call beyond the count.
+    fn is_unreliable(&self) -> bool {
+        // Some imitations of OpenAI's headers report a full bucket after every call.
+        self.reading.source.is_some_and(Source::may_lag)
+            || self.fills_in().is_some() && self.reading.used() == 0
     }
 
     /// The time in which the budget fills, if the budget is a bucket.
@@ -87,15 +96,33 @@ impl Revision<'_> {
 
     /// What the platform counted of our calls up to the read call, at most.
     pub(super) fn counted(&self) -> i64 {
-        let ReadCall { used, counted, since_reading, overtaken, granted_at, .. } = self.call;
+        let expected = self.expected_count();
+        self.reset().map_or(expected, |_| expected.min(self.reading.used() + self.uncertain()))
+    }
+
+    /// Whether the platform counts calls promptly. A reading shows that by counting exactly our
+    /// calls. A higher figure may hide a lag, or may be a lagging remainder that has caught up.
+    pub(super) fn is_prompt(&self) -> bool {
+        let excess = self.reading.used() - self.expected_count();
+        excess == 0 || self.was_prompt && excess <= self.call.overtaking
+    }
+
+    /// What the reading may lack of our calls up to the read call, although they are not free.
+    fn uncertain(&self) -> i64 {
+        let ReadCall { overtaken, recent, .. } = self.call;
+        if self.is_prompt() || self.is_unreliable() { overtaken } else { overtaken.max(recent) }
+    }
+
+    /// What the platform counts of our calls up to the read call, if no further call was free.
+    fn expected_count(&self) -> i64 {
+        let ReadCall { used, counted, since_reading, granted_at, .. } = self.call;
         let Some(reset) = self.reset() else { return used };
         // If the reset has moved by a whole window, none of the earlier calls counts any more.
         let window = self.limit.window();
         let least_step = window.saturating_sub(window / WINDOW_TOLERANCE) + RESET_ROUNDING;
         let has_ended = |end| end <= granted_at && end + least_step <= granted_at + reset;
         let is_new_period = self.previous().and_then(Budget::resets_at).is_some_and(has_ended);
-        let counted = if is_new_period { counted.min(since_reading.max(0)) } else { counted };
-        counted.min(self.reading.used() + overtaken)
+        if is_new_period { counted.min(since_reading.max(0)) } else { counted }
     }
 
     /// What other programs have spent. Zero if reordered calls of our own could explain it.
@@ -107,18 +134,17 @@ impl Revision<'_> {
     /// The current remainder, if the budget has gained `refill` since the grant.
     fn remainder(&self, refill: i64) -> i64 {
         let later = if Fault::LaterCallsForgotten.is_planted() { 0 } else { self.call.later };
-        let overtaken = if Fault::OvertakingIgnored.is_planted() { 0 } else { self.call.overtaken };
+        let unless_planted = |calls| if Fault::OvertakingIgnored.is_planted() { 0 } else { calls };
         let size = i64::from(self.reading.limit.get());
         let high = (i64::from(self.reading.remaining) + refill).min(size);
         let high = high.saturating_sub(later).min(size);
-        let low = high.saturating_sub(overtaken);
         let by_count = size - self.call.used - self.call.later;
         let alike = self.previous().filter(|previous| previous.size == self.reading.limit);
         let expected = alike.map_or(by_count, |previous| previous.capacity(self.now));
-        if (low..=high + self.call.overtaking).contains(&expected) {
-            return expected;
+        if expected <= high + self.call.overtaking {
+            return expected.max(high.saturating_sub(unless_planted(self.uncertain())));
         }
-        alike.map_or(low, |_| expected.clamp(low, high))
+        alike.map_or(high.saturating_sub(unless_planted(self.call.overtaken)), |_| high)
     }
 
     fn window(&self) -> Capacity {

@@ -38,6 +38,8 @@ pub(super) struct BudgetTracker {
     doubted: Option<GrantNumber>,
     /// Whether a caller has stated the last reading. Headers then say nothing about this budget.
     is_stated: bool,
+    /// See [`Revision::is_prompt`].
+    is_prompt: bool,
     /// How far readings have moved the remainder from the ledger's figure.
     pub drift: i64,
     /// Whether the ledger should learn the budget even without a charge.
@@ -57,6 +59,7 @@ impl BudgetTracker {
             history: Default::default(),
             doubted: Default::default(),
             is_stated: Default::default(),
+            is_prompt: Default::default(),
             drift: Default::default(),
             has_news: Default::default(),
         }
@@ -95,7 +98,9 @@ impl BudgetTracker {
                     Ok(call) => call,
                     Err(outcome) => return outcome,
                 };
-                let revision = Revision { limiter, limit: &limit, now, reading, call, is_refusal };
+                let was_prompt = self.is_prompt;
+                let revision =
+                    Revision { limiter, limit: &limit, now, reading, call, is_refusal, was_prompt };
                 // A response that is reported twice must not confirm itself.
                 let is_repeated =
                     self.doubted == Some(number) && reading.identity != Identity::Stated;
@@ -135,7 +140,8 @@ impl BudgetTracker {
         self.is_stated = reading.identity == Identity::Stated;
         revision.attribute(&budget, before, history)?;
         budget.ignored = ignored::after_use(ignored, reading.limit);
-        self.calls.accept(limit, call, revision.counted());
+        self.calls.accept(call, revision.counted());
+        self.is_prompt = revision.is_prompt();
         if revision.previous().is_none_or(|previous| previous.size != budget.size) {
             self.calls.note_resize();
         }
