@@ -30,6 +30,7 @@ export async function GET() {
 @pytest.mark.parametrize("client", ["stays", "closes"])
 def test_exit_handlers_run_when_tsx_gets_sigterm(project, client):
     project.install()
+    project.variables["TURNSTILE_MEMORY"] = "true"
     with project.start("node_modules/.bin/tsx", "embedded.mjs", client) as tsx:
         line_with(tsx, "has no peers")
         pid = int(line_with(tsx, "called by").split()[-1])
@@ -113,6 +114,7 @@ def test_reloads_leave_no_sockets(project, node):
 def test_bun_exits_with_an_open_embedded_node(project):
     project.install("bun@1.5")
     project.install_binary()
+    project.variables["TURNSTILE_MEMORY"] = "true"
     output = project.run("node_modules/.bin/bun", "embedded.mjs")
     assert re.search("called by.*shutting down.*exit handler", output, re.S), output
 

@@ -3,7 +3,7 @@
 import { Turnstile } from "@turnstile/client";
 
 process.on("exit", () => console.log("exit handler"));
-const turnstile = await Turnstile.embedded({ memory: true });
+const turnstile = await Turnstile.embedded();
 const api = { platform: "crm", connection: "acme", rateLimit: { maxConcurrent: 1 } };
 await turnstile.penalize(api, 0.01);
 await turnstile.throttle(api, () => undefined);
