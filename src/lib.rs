@@ -35,7 +35,7 @@
 //! `server`, and the nodes form a Raft cluster. There is no datastore. Every grant is committed to
 //! the log first, so a crash can delay requests, but it cannot exceed a limit.
 //!
-//! ```
+//! ```no_run
 //! # #[cfg(feature = "server")]
 //! # #[tokio::main]
 //! # async fn main() -> Result<(), Box<dyn std::error::Error>> {

@@ -61,7 +61,7 @@ enum Command {
     Node(node::NodeArgs),
     /// Print the address of the node that all programs of this user share; start it if needed
     Local(local::LocalArgs),
-    /// Run a node as a proxy that merges queries; its log is in memory, unless --data is set
+    /// Run a node as a proxy that merges queries; its log is in your home directory by default
     #[command(after_long_help = node::proxy_help())]
     Proxy(node::NodeArgs),
     /// Check or show the settings of `turnstile node`
@@ -259,7 +259,7 @@ fn dispatch(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Local(args) => {
             admin::write(&admin::json_line(&local::find_or_start(&args)?)?)?;
         }
-        Command::Proxy(args) => node::run(args.with_memory())?,
+        Command::Proxy(args) => node::run(args.for_proxy())?,
         Command::Config(command) => config_command::run(command)?,
         Command::Acquire(args) => return Ok(runtime()?.block_on(client::acquire(args))?),
         Command::Try(args) => return Ok(runtime()?.block_on(client::try_acquire(args))?),

@@ -51,7 +51,7 @@ impl clap::FromArgMatches for SettingsArgs {
         Ok(Self(Overrides {
             config: matches.get_one("config").cloned(),
             texts,
-            is_embedded: false,
+            ..Overrides::default()
         }))
     }
 

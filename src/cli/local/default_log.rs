@@ -10,9 +10,11 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use turnstile_server::assembly::directories::create_data_directory;
+
+use super::LocalError;
 use super::record::{self, Predecessor};
 use super::sockets::Sockets;
-use super::{LocalError, create_data_directory};
 
 /// Covers every window. It applies only if the log is new, and follows no final checkpoint.
 const WHOLE_WAIT: &str = "--cold-start-hold=8d";

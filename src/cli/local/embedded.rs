@@ -1,5 +1,5 @@
 //! The records by which `turnstile doctor` finds the nodes that programs of this user have started.
-//! Such nodes take free ports. One without peers also keeps its log beside the records.
+//! Such nodes take free ports.
 //!
 //! Promises: a node runs without its record if that cannot be written. The record of a killed node
 //! is not locked, and the next node or search removes it.
@@ -7,9 +7,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::directories::Directories;
+use turnstile_server::assembly::directories::Directories;
+
 use super::record::{HeldRecord, read_if_held};
-use super::{LocalError, create_data_directory};
 use crate::cli::node::Ready;
 
 const PREFIX: &str = "embedded-";
@@ -40,16 +40,6 @@ impl Drop for EmbeddedRecord {
     fn drop(&mut self) {
         drop(fs::remove_file(&self.path));
     }
-}
-
-/// Returns the directory of an embedded node that has no peers and no setting for its log. All
-/// programs of the user have the same one, so that no two of them grant the same slots.
-///
-/// # Errors
-/// If it cannot be created.
-pub(crate) fn embedded_data() -> Result<PathBuf, LocalError> {
-    let Directories { home, runtime } = Directories::open()?;
-    create_data_directory(&home.or(runtime).unwrap_or_default().join("embedded.data"))
 }
 
 /// The embedded nodes of this user on this machine, the newest first, and then the local node.

@@ -10,24 +10,24 @@
 //! time. A node grants nothing that its predecessor may have granted.
 
 mod default_log;
-mod directories;
 mod embedded;
 mod record;
 mod sockets;
 
 use std::ffi::OsString;
-use std::fs::{self, DirBuilder, File};
+use std::fs::{self, File};
 use std::io::{self, BufRead as _, BufReader};
-use std::os::unix::fs::DirBuilderExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
+use turnstile_server::assembly::directories::{
+    self, Directories, DirectoryError, create_data_directory,
+};
 
-use self::directories::Directories;
-pub(super) use self::embedded::{EmbeddedRecord, embedded_data, running_nodes};
+pub(super) use self::embedded::{EmbeddedRecord, running_nodes};
 pub(super) use self::record::HeldRecord;
 use self::sockets::Sockets;
 use super::node::Ready;
@@ -69,11 +69,8 @@ pub(crate) enum LocalError {
         #[source]
         source: io::Error,
     },
-    #[error(
-        "{} belongs to another user, or others can change it; remove it, or set HOME and \
-         XDG_RUNTIME_DIR to directories of your own", path.display()
-    )]
-    NotPrivate { path: PathBuf },
+    #[error(transparent)]
+    Directory(#[from] DirectoryError),
     #[error(
         "{} is too long for a socket, whose path may have about 100 bytes; set XDG_RUNTIME_DIR to \
          a shorter directory, or HOME to a directory of your own", socket.display()
@@ -167,15 +164,6 @@ fn stop(node: &Ready, record: Option<&Path>, sockets: &Sockets) -> Result<(), Lo
         clock::block(record::END_PAUSE);
     }
     Err(LocalError::Stop { pid: node.pid })
-}
-
-fn create_data_directory(path: &Path) -> Result<PathBuf, LocalError> {
-    let created = DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
-        .create(path)
-        .and_then(|()| path.canonicalize());
-    created.map_err(|source| LocalError::File { path: path.to_owned(), source })
 }
 
 /// Starts a node that outlives this process, and waits until it serves.

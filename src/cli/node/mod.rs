@@ -29,7 +29,7 @@ use turnstile_server::assembly::{Server, ServerError, Settings};
 use self::metrics::Recorder;
 use self::shared_socket::{SharedSocket, SharedSocketArgs};
 use self::traces::{Traces, TracesError};
-use super::local::{EmbeddedRecord, LocalError, embedded_data};
+use super::local::EmbeddedRecord;
 use super::setting_flags::{self, SettingsArgs};
 use super::shutdown;
 use crate::node::StopReason;
@@ -72,9 +72,9 @@ pub(crate) fn proxy_help() -> String {
 }
 
 impl NodeArgs {
-    /// The same flags, with the log in memory if no setting says where it is.
-    pub(crate) fn with_memory(mut self) -> Self {
-        self.settings.0.default_to_memory(&settings::environment());
+    /// The same flags, with a default for the log.
+    pub(crate) const fn for_proxy(mut self) -> Self {
+        self.settings.0.default_data = Some("proxy.data");
         self
     }
 }
@@ -111,17 +111,6 @@ pub(crate) enum NodeError {
     },
     #[error(transparent)]
     Start(#[from] ServerError),
-    #[error("cannot keep the log on disk; set data to a directory, or memory to true")]
-    DefaultData {
-        #[source]
-        source: LocalError,
-    },
-    #[error(
-        "another program of this user has an embedded node without peers, and each would grant the \
-         whole limit; use Turnstile.local() in both to share the limits, or give each its own data \
-         directory"
-    )]
-    SecondLoneNode,
     #[error("cannot create the socket for programs of this user")]
     SharedSocket {
         #[source]
@@ -180,8 +169,7 @@ pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
         shared_socket,
     } = args;
     if default_data {
-        let directory = embedded_data().map_err(|source| NodeError::DefaultData { source })?;
-        flags.0.set_data(directory.to_string_lossy().into_owned());
+        flags.0.default_data = Some(settings::EMBEDDED_DATA);
     }
     if shared_socket.is_shared() {
         descriptors::close_inherited();
@@ -190,9 +178,6 @@ pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
         Settings::load(flags.0).map_err(|problems| NodeError::Settings { problems })?;
     if shared_socket.is_shared() {
         settings.share_with_own_user();
-    }
-    if default_data {
-        settings.count_downtime();
     }
     if announce_early {
         settings.announce_early(print_address);
@@ -213,12 +198,7 @@ pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
         start_and_serve(settings, until_input_ends, (!announce_early).then_some(&shared_socket));
     runtime.block_on(async {
         tokio::select! {
-            ended = serving => match ended {
-                Err(NodeError::Start(error)) if default_data && restart::is_locked(&error) => {
-                    Err(NodeError::SecondLoneNode)
-                }
-                ended => ended,
-            },
+            ended = serving => ended,
             never = recorder.upkeep() => match never {},
         }
     })

@@ -43,10 +43,9 @@ fn is_in_use(error: &ServerError) -> bool {
     if let ServerError::Node(StartError::Listen(bind)) = error {
         return bind.source.kind() == ErrorKind::AddrInUse;
     }
-    is_locked(error)
-}
-
-/// Whether another node has the data directory.
-pub(super) const fn is_locked(error: &ServerError) -> bool {
-    matches!(error, ServerError::Node(StartError::Storage(StorageError::Locked { .. })))
+    matches!(
+        error,
+        ServerError::SecondLoneNode
+            | ServerError::Node(StartError::Storage(StorageError::Locked { .. }))
+    )
 }

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::{fmt, io};
 
 use super::descriptors::MIN_DESCRIPTORS;
+use super::directories::DirectoryError;
 use crate::node::StartError;
 use crate::security::SecurityError;
 use crate::spelling::safe_message;
@@ -47,6 +48,21 @@ pub enum ServerError {
          run `turnstile node`, and give programs its address"
     )]
     UnknownUsers,
+    /// The node has no peers and no setting for its log, and the user has no directory for the log.
+    #[error("cannot keep the log on disk; set data to a directory, or memory to true")]
+    #[non_exhaustive]
+    DefaultData {
+        /// What is wrong with the user's directories.
+        #[source]
+        source: DirectoryError,
+    },
+    /// The node has no peers and no setting for its log, and another such node of this user runs.
+    #[error(
+        "another program of this user has a node without peers, and each would grant the whole \
+         limit; give each its own data directory, or let them share one node: in Python and \
+         TypeScript, use Turnstile.local() in both"
+    )]
+    SecondLoneNode,
 }
 
 /// `main` prints the error that it returns in this form, so it is the one for people.

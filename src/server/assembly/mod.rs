@@ -12,6 +12,8 @@
 
 mod declaring;
 mod descriptors;
+#[doc(hidden)]
+pub mod directories;
 mod error;
 mod public_api;
 mod settings;
@@ -34,8 +36,9 @@ use crate::admin::{Admin, Recovery};
 use crate::api::{Access, AccessControl, ApiServices};
 use crate::checkpoint::Checkpoints;
 use crate::client::Throttler;
+use crate::config::Storage;
 use crate::export::ExportAsCheckpoint;
-use crate::node::{Node, StopReason};
+use crate::node::{Node, StartError, StopReason, StorageError};
 use crate::settings::{Security, Values, wall_clock};
 
 /// The released target of this module's events.
@@ -44,7 +47,7 @@ const TARGET: &str = "turnstile::cli::node";
 /// A node with all that `turnstile node` has: settings, declared limits, probes, the public API,
 /// the gateway and the page.
 ///
-/// ```
+/// ```no_run
 /// # mod turnstile { pub use {turnstile_core::*, turnstile_server::assembly::*}; }
 /// use turnstile::{Connection, RateLimit, Server, Settings};
 ///
@@ -107,10 +110,16 @@ impl Server {
         mut cancelled: Pin<&'a mut (dyn Future<Output = ()> + Send + 'a)>,
     ) -> BoxFuture<'a, Result<Option<Self>, ServerError>> {
         Box::pin(async move {
-            let Settings { values, file, warnings, metrics, is_for_own_user, on_listening } =
+            let Settings { mut values, file, warnings, metrics, is_for_own_user, on_listening } =
                 settings;
             for warning in &warnings {
                 tracing::warn!(target: TARGET, "{warning}");
+            }
+            if let Some(name) = values.default_data {
+                let directory = directories::default_data(name);
+                let directory = directory.map_err(|source| ServerError::DefaultData { source })?;
+                values.node.storage = Storage::Disk(directory);
+                values.node.counts_downtime = true;
             }
             let checkpoints = checkpoints(&values);
             let Security { tls, access_file, origins } = values.security;
@@ -142,8 +151,14 @@ impl Server {
             // yet.
             let starting = Node::start_with(values.node, recovery, checkpoints);
             let starting = unless(&mut cancelled, starting);
-            let Some(node) = port.while_starting(starting).await.transpose()? else {
-                return Ok(None);
+            let node = match port.while_starting(starting).await {
+                Some(Err(StartError::Storage(StorageError::Locked { .. })))
+                    if values.default_data.is_some() =>
+                {
+                    return Err(ServerError::SecondLoneNode);
+                }
+                Some(started) => started?,
+                None => return Ok(None),
             };
             let mut declarer = file.map(|file| Declarer::new(&node, file, values.declared));
             if let Some(declarer) = &mut declarer {

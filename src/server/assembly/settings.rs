@@ -8,15 +8,18 @@ use super::settings_file::SettingsFile;
 use crate::api::MetricsRenderer;
 use crate::settings::key::{flag, variable};
 use crate::settings::table::{ALL, LOG, LOG_FORMAT, OTLP_ENDPOINT, THREADS};
-use crate::settings::{self, Origin, Overrides, SettingsProblem, Values};
+use crate::settings::{self, EMBEDDED_DATA, Origin, Overrides, SettingsProblem, Values};
 use crate::spelling::safe_message;
 
 /// The valid settings of a [`Server`](super::Server): those of `turnstile node`, from the same
 /// variables and the same file.
 ///
-/// Two defaults differ, so that a worker runs without any setting: the log is in memory, and the
-/// public port is a free one on loopback. `log`, `log_format`, `threads` and `otlp_endpoint` have
-/// no effect, because the logger, the runtime and the tracer are those of your program.
+/// Two defaults differ, so that a worker runs without any setting. The public port is a free one on
+/// loopback. The log is in memory if the node has peers or a checkpoint, and otherwise in the
+/// user's home directory, where only one program at a time can have it.
+///
+/// `log`, `log_format`, `threads` and `otlp_endpoint` have no effect, because the logger, the
+/// runtime and the tracer are those of your program.
 #[derive(Debug, Clone)]
 pub struct Settings {
     pub(super) values: Values,
@@ -39,7 +42,11 @@ impl Settings {
 
     /// Like [`Settings::from_environment`], with values that override the environment.
     pub fn builder() -> SettingsBuilder {
-        SettingsBuilder(Overrides { is_embedded: true, ..Overrides::default() })
+        SettingsBuilder(Overrides {
+            is_embedded: true,
+            default_data: Some(EMBEDDED_DATA),
+            ..Overrides::default()
+        })
     }
 
     /// Serves `/metrics`. `render` returns the metrics in Prometheus text format, from the recorder
@@ -92,12 +99,6 @@ impl Settings {
     #[doc(hidden)]
     pub const fn share_with_own_user(&mut self) {
         self.is_for_own_user = true;
-        self.count_downtime();
-    }
-
-    /// For a node without peers that runs only now and then. Its limits refill while it is down.
-    #[doc(hidden)]
-    pub const fn count_downtime(&mut self) {
         self.values.node.counts_downtime = true;
     }
 }

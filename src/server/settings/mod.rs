@@ -60,7 +60,7 @@ use table::{
 
 pub(crate) use declared::Declaration;
 pub use key::{Origin, PREFIX, SettingSource};
-pub use overrides::Overrides;
+pub use overrides::{EMBEDDED_DATA, Overrides};
 pub use problem::SettingsProblem;
 pub use rule::Syntax;
 pub use security::Security;
@@ -103,6 +103,8 @@ pub struct Values {
     /// The address for health checks and metrics alone, and its source.
     pub(crate) probe_listen: Option<(SocketAddr, SettingSource)>,
     pub node: NodeConfig,
+    /// The name of the user's directory that has the log, in place of the storage of `node`.
+    pub(crate) default_data: Option<&'static str>,
     pub(crate) bounds: Bounds,
     pub(crate) checkpoint: Option<CheckpointPlace>,
     pub gateway: GatewayConfig,
@@ -164,7 +166,7 @@ pub fn load(overrides: &Overrides, environment: &BTreeMap<OsString, OsString>) -
     reader.add_overrides(overrides);
     reader.check_former_names();
 
-    let settings = reader.settings().filter(|_| reader.problems.is_empty());
+    let settings = reader.settings(overrides.default_data).filter(|_| reader.problems.is_empty());
     if reader.problems.len() > MAX_PROBLEMS {
         reader.problems.truncate(MAX_PROBLEMS);
         reader.problems.push(SettingsProblem::More);
@@ -187,7 +189,7 @@ struct Reader {
 
 impl Reader {
     /// Reads all settings, even after one was invalid. The result is valid only without problems.
-    fn settings(&mut self) -> Option<Values> {
+    fn settings(&mut self, default_data: Option<&'static str>) -> Option<Values> {
         let listen = self.read(LISTEN);
         let probe_listen =
             self.read(PROBE_LISTEN).map(|address| (address, self.source(PROBE_LISTEN.key)));
@@ -224,11 +226,15 @@ impl Reader {
             self.problems.push(SettingsProblem::CannotHeal { heal: self.source(HEAL.key), reason });
         }
         let listen_source = self.source(LISTEN.key);
+        let is_unstated =
+            node.storage == Storage::Memory && self.source(MEMORY.key).origin == Origin::Default;
+        let forgets = is_unstated && node.cluster.is_none() && checkpoint.is_none();
         Some(Values {
             listen,
             listen_source,
             probe_listen,
             node,
+            default_data: default_data.filter(|_| forgets),
             bounds,
             checkpoint,
             gateway,

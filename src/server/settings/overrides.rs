@@ -2,14 +2,16 @@
 //! node.
 
 use std::collections::BTreeMap;
-use std::ffi::{OsStr, OsString};
 use std::path::PathBuf;
 
-use super::key::{Key, Origin, SettingSource, variable};
-use super::source::{FILE_VARIABLE, Given, suggestion};
-use super::table::{ALL, DATA, LISTEN, MEMORY, TLS_CA, TLS_CERT, TLS_KEY};
+use super::key::{Key, Origin, SettingSource};
+use super::source::{Given, suggestion};
+use super::table::{ALL, LISTEN, MEMORY, TLS_CA, TLS_CERT, TLS_KEY};
 use super::{Reader, SettingsProblem};
 use crate::spelling::{Redacted, path};
+
+/// The [`Overrides::default_data`] of embedded nodes, in every language.
+pub const EMBEDDED_DATA: &str = "embedded.data";
 
 /// Settings that override all other sources. Their values stay text, because the values of all
 /// sources are parsed in one place.
@@ -20,6 +22,9 @@ pub struct Overrides {
     pub texts: BTreeMap<String, String>,
     /// Whether a program that embeds the node has set them, rather than flags.
     pub is_embedded: bool,
+    /// Set if the node runs without a setting for its log. That log is in memory if the node has
+    /// peers or a checkpoint, and otherwise in the user's directory with this name.
+    pub default_data: Option<&'static str>,
 }
 
 /// Shows no values, because that of a proxy may have a password.
@@ -32,21 +37,6 @@ impl std::fmt::Debug for Overrides {
 }
 
 impl Overrides {
-    /// Sets `--memory` if no source says where the log is.
-    pub fn default_to_memory(&mut self, environment: &BTreeMap<OsString, OsString>) {
-        let is_set = [&variable(DATA.key.name), &variable(MEMORY.key.name), FILE_VARIABLE]
-            .iter()
-            .any(|name| environment.get(OsStr::new(name)).is_some_and(|value| !value.is_empty()));
-        if !is_set && !self.texts.contains_key(DATA.key.name) && self.config.is_none() {
-            self.texts.entry(MEMORY.key.name.to_owned()).or_insert_with(|| "true".to_owned());
-        }
-    }
-
-    /// Sets the directory of the log.
-    pub fn set_data(&mut self, directory: String) {
-        self.texts.insert(DATA.key.name.to_owned(), directory);
-    }
-
     /// The flags for the CA, the certificate and its key.
     pub fn tls_files(&self) -> [Option<PathBuf>; 3] {
         [TLS_CA, TLS_CERT, TLS_KEY].map(|file| {
@@ -67,8 +57,9 @@ impl Overrides {
             let source = SettingSource { key, origin: Origin::Default, name: key.name };
             (source, key.syntax.value_of(text))
         };
-        let embedded = [(LISTEN.key, "127.0.0.1:0"), (MEMORY.key, "true")];
-        if self.is_embedded { embedded.map(default).into() } else { Vec::new() }
+        let listen = self.is_embedded.then_some((LISTEN.key, "127.0.0.1:0"));
+        let memory = self.default_data.map(|_| (MEMORY.key, "true"));
+        listen.into_iter().chain(memory).map(default).collect()
     }
 }
 

@@ -105,7 +105,7 @@ fn every_default_and_example_follows_its_rule() {
     for text in ["", &examples] {
         let mut reader = Reader::default();
         reader.add_file("example.toml".as_ref(), text);
-        reader.settings();
+        reader.settings(None);
         // The examples do not all fit together, so problems between settings are expected.
         let is_invalid = |problem: &&SettingsProblem| {
             matches!(problem, SettingsProblem::Value { .. }) || problem.hides_settings()

@@ -97,6 +97,10 @@ def test_examples_run_unchanged(library: Library, tmp_path: Path) -> None:
     def run(file: Path) -> None:
         variables = {**environment(), "TURNSTILE_NODES": node.address, "NO_PROXY": "127.0.0.1"}
         variables["EXAMPLE"] = file.stem
+        # A node without settings keeps its log in the home directory.
+        home = tmp_path / f"home-{file.stem}"
+        home.mkdir()
+        variables["HOME"] = str(home)
         if file.stem == "connectors_worker":
             run_until_first_call(program, variables)
         else:

@@ -107,7 +107,7 @@ async fn many_callers_share_few_calls() {
     const GROUPS: usize = 10;
     let upstream = provider().await;
     let node = ServerProcess::start(
-        turnstile(&["proxy", "--listen", "127.0.0.1:0", "--log", "error"]).args(ALLOWED),
+        turnstile(&["proxy", "--memory", "--listen=127.0.0.1:0", "--log=error"]).args(ALLOWED),
     );
     let address = node.address();
     register(address, &upstream, 0.1).await;

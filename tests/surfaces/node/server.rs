@@ -7,7 +7,15 @@ use tokio::sync::oneshot;
 use turnstile::client::AcquireErrorKind;
 use turnstile::{Connection, RateLimit, Server, ServerError, Settings, SettingsBuilder};
 
-use crate::support::{eventually, free_addresses, get, soon, temporary_directory};
+use crate::support::{
+    ServerProcess, eventually, free_addresses, get, remove_settings, soon, temporary_directory,
+    test_again, turnstile,
+};
+
+/// Settings that keep the log out of the home directory.
+fn in_memory() -> SettingsBuilder {
+    Settings::builder().set("memory", true)
+}
 
 async fn start(settings: SettingsBuilder) -> Server {
     soon(Server::start(settings.load().unwrap())).await.unwrap()
@@ -24,9 +32,9 @@ async fn listens(address: SocketAddr) -> bool {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_server_without_settings_serves_its_probes_and_its_program_until_the_shutdown() {
     let [address] = free_addresses(1).try_into().unwrap();
-    let settings = Settings::builder().set("listen", address).load().unwrap();
+    let settings = in_memory().set("listen", address).load().unwrap();
     let server = Server::start(settings.with_metrics(|| "own 1\n".to_owned())).await.unwrap();
-    let beside = start(Settings::builder()).await;
+    let beside = start(in_memory()).await;
     assert_eq!(server.address(), address);
     assert!(beside.address().ip().is_loopback() && beside.address().port() != 7878);
     eventually("it is ready", async || get(address, "/readyz").await.status == 200).await;
@@ -47,7 +55,7 @@ async fn the_limits_of_the_file_apply_from_the_start_and_follow_its_changes() {
     let declare =
         |limit| std::fs::write(&file, format!("[limits]\n'slack/*' = '{limit}'")).unwrap();
     declare("1/1h");
-    let server = start(Settings::builder().file(&file)).await;
+    let server = start(in_memory().file(&file)).await;
     let slack = Connection::new("slack", "acme", "9/1h".parse::<RateLimit>().unwrap()).unwrap();
     let throttler = server.throttler();
     let too_much = throttler.request(&slack).cost(2).acquire().await.unwrap_err();
@@ -55,6 +63,45 @@ async fn the_limits_of_the_file_apply_from_the_start_and_follow_its_changes() {
     declare("2/1h");
     let fits = async || throttler.request(&slack).cost(2).acquire().await.is_ok();
     eventually("the higher limit applies", fits).await;
+}
+
+/// One run of a program, in the home directory that the next test has chosen.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "the next test runs it"]
+async fn a_program_calls_once() {
+    let server = start(Settings::builder()).await;
+    let second = Server::start(Settings::from_environment().unwrap()).await.unwrap_err();
+    assert!(matches!(second, ServerError::SecondLoneNode), "{second:?}");
+    let mail = Connection::new("mail", "acme", "1/1d".parse::<RateLimit>().unwrap()).unwrap();
+    let permit = server.throttler().request(&mail).try_acquire().await.unwrap();
+    println!("granted: {}", permit.is_some());
+    // A permit that is dropped without a call is given back.
+    std::mem::forget(permit);
+}
+
+#[test]
+fn a_server_without_peers_grants_nothing_that_its_last_run_has_granted() {
+    let home = temporary_directory();
+    for is_granted in [true, false] {
+        let mut program = test_again("node::server::a_program_calls_once");
+        remove_settings(&mut program);
+        let output = program.env("HOME", home.path()).output().unwrap();
+        let printed = String::from_utf8_lossy(&output.stdout);
+        assert!(printed.contains(&format!("granted: {is_granted}")), "{output:?}");
+    }
+}
+
+#[test]
+fn a_proxy_grants_nothing_that_its_last_run_has_granted() {
+    let home = temporary_directory();
+    for is_granted in [true, false] {
+        let mut command = turnstile(&["proxy", "--listen=127.0.0.1:0"]);
+        let mut proxy = ServerProcess::start(command.env("HOME", home.path()));
+        let node = format!("--node={}", proxy.address());
+        let tried = turnstile(&["try", "mail/acme", "--limit=1/1d", &node]).output().unwrap();
+        assert_eq!(tried.status.success(), is_granted);
+        proxy.kill();
+    }
 }
 
 #[test]
@@ -90,7 +137,7 @@ fn all_problems_are_reported_together_and_without_secrets() {
 async fn an_address_in_use_is_named_with_its_setting() {
     let taken = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = taken.local_addr().unwrap();
-    let settings = Settings::builder().set("listen", address).load().unwrap();
+    let settings = in_memory().set("listen", address).load().unwrap();
     let error = Server::start(settings).await.unwrap_err();
     assert!(matches!(error, ServerError::Listen { .. }), "{error:?}");
     assert_eq!(error.to_string(), format!("listen: cannot listen on {address}"));

@@ -144,9 +144,11 @@ fn run_examples(files: impl IntoIterator<Item = PathBuf>) {
             Path::new(TEST_BUILD).with_file_name("examples").join(file.file_stem().unwrap());
         assert!(example.exists(), "{example:?} is missing; build it with cargo test");
         let nodes = node.address().to_string();
-        let run =
-            Command::new(&example).env("TURNSTILE_NODES", nodes).stdin(Stdio::null()).output();
-        let run = run.unwrap();
+        // A node without settings keeps its log in the home directory.
+        let home = temporary_directory();
+        let mut command = Command::new(&example);
+        command.env("TURNSTILE_NODES", nodes).env("HOME", home.path());
+        let run = command.stdin(Stdio::null()).output().unwrap();
         assert!(run.status.success(), "{example:?}: {}", String::from_utf8_lossy(&run.stderr));
     }
 }
