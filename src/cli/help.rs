@@ -23,6 +23,7 @@ const GROUPS: [(&str, &[&str]); 4] = [
             "pause",
             "resume",
             "reset",
+            "end-wait",
             "export",
             "import",
             "drain",

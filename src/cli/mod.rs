@@ -113,6 +113,8 @@ enum Command {
     Resume(admin::ConnectionArgs),
     /// Forget all charges of a connection or scope, such as a wrong report of tokens
     Reset(operate::ResetArgs),
+    /// End the wait of a new cluster, if no former one has used the limits
+    EndWait(operate::EndWaitArgs),
     /// Print all that operators have set, and the charges of long windows
     Export(state::ExportArgs),
     /// Merge an export into the cluster; twice is the same as once
@@ -276,6 +278,7 @@ fn dispatch(cli: Cli) -> Result<ExitCode, CliError> {
         Command::Pause(args) => runtime()?.block_on(operate::pause(args))?,
         Command::Resume(args) => runtime()?.block_on(operate::resume(args))?,
         Command::Reset(args) => runtime()?.block_on(operate::reset(args))?,
+        Command::EndWait(args) => runtime()?.block_on(operate::end_wait(args))?,
         Command::Export(args) => runtime()?.block_on(state::export(args))?,
         Command::Import(args) => runtime()?.block_on(state::import(args))?,
         Command::Load(args) => return Ok(runtime()?.block_on(load::run(args))?),

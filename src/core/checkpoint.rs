@@ -14,7 +14,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::consensus::snapshot_codec;
-use crate::engine::accounting::ledger::{FileReport, Import, LedgerSnapshot};
+use crate::engine::accounting::ledger::{FileReport, Import, Lead, LedgerSnapshot};
+use crate::engine::accounting::limiter::Losses;
 use crate::engine::model::grant::{ClusterId, NodeId};
 use crate::kubernetes::{Kubernetes, MAX_SECRET_BYTES};
 use crate::spelling::FileBound;
@@ -57,6 +58,10 @@ pub struct Label {
     /// For how long charges may count that it lacks: those that had no room, and those of a former
     /// cluster for which this one was still waiting.
     pub left_out_for: Duration,
+    /// What former clusters have lost. The ages count at `saved_at`.
+    pub losses: Losses,
+    /// `None` if nothing bounds what the cluster has granted since.
+    pub lead: Option<Lead>,
 }
 
 /// The bytes of a checkpoint.

@@ -13,10 +13,6 @@ use crate::engine::model::grant::NodeId;
 use crate::kubernetes::DEFAULT_ACCOUNT;
 use crate::security::PeerTls;
 
-/// The default of [`NodeConfig::cold_start_hold`] with peers. Most platforms have windows of a
-/// minute or less.
-pub const DEFAULT_COLD_START_HOLD: Duration = Duration::from_secs(60);
-
 const DEFAULT_MAX_WAITERS: usize = 100_000;
 const DEFAULT_MAX_KEYS: usize = 1_000_000;
 const DEFAULT_MAX_IN_FLIGHT: usize = 250_000;
@@ -222,7 +218,8 @@ pub struct NodeConfig {
     /// How long at most a new cluster, or a node without peers and without a log, holds each
     /// connection back, because an earlier one may have granted calls just before. Each connection
     /// waits for its longest window. A limit with a window longer than this is only guaranteed from
-    /// one window after the start. `None`, the default, is 60 s with peers and zero without.
+    /// one window after the start. `None`, the default, covers every window, and lets a checkpoint
+    /// shorten the wait. Without peers and without a checkpoint, it means no wait.
     pub cold_start_hold: Option<Duration>,
     /// The directory with the `token`, `ca.crt` and `namespace` of the pod's service account. The
     /// default is where Kubernetes mounts them.
@@ -310,9 +307,9 @@ impl NodeConfig {
         }
     }
 
-    /// The hold of this node.
+    /// The longest cold-start wait of a cluster that finds no checkpoint.
     pub(crate) fn effective_cold_start_hold(&self) -> Duration {
-        let default = if self.cluster.is_some() { DEFAULT_COLD_START_HOLD } else { Duration::ZERO };
+        let default = if self.cluster.is_some() { Duration::MAX } else { Duration::ZERO };
         self.cold_start_hold.unwrap_or(default)
     }
 

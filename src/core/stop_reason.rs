@@ -78,6 +78,14 @@ pub enum StopReason {
         /// The releases and formats of both nodes, and what to do.
         message: String,
     },
+    /// A node without peers and without a log cannot read its checkpoint.
+    #[error("cannot start from the checkpoint {checkpoint}: {message}")]
+    UnreadableCheckpoint {
+        /// The file or the Secret.
+        checkpoint: String,
+        /// What is wrong with the checkpoint, and what to do.
+        message: String,
+    },
     /// Consensus or another task of the node ended unexpectedly.
     #[error("{message}; start the node again")]
     Internal {

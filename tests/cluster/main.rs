@@ -38,6 +38,7 @@ mod nodes;
 mod observers;
 mod places;
 mod policies;
+mod predecessors;
 mod process;
 mod recovery;
 mod remote_clients;

@@ -186,6 +186,15 @@ pub enum AdminError {
     /// The command needs a release that not all nodes of the cluster run yet. Nothing changed.
     #[error(transparent)]
     UpgradeNeeded(#[from] UpgradeNeeded),
+    /// The change is in force, but a new cluster could lack it. It is safe to repeat the command.
+    #[error(
+        "the change is in force, but no checkpoint was saved within {waited:?}, so a crash of all \
+         nodes could undo it: `turnstile doctor` has the cause"
+    )]
+    NotSaved {
+        /// How long the call waited.
+        waited: Duration,
+    },
     /// The node has stopped.
     #[error("the node has stopped: {reason}")]
     Stopped {
@@ -227,6 +236,7 @@ pub(crate) struct Parts {
     pub submitter: Submitter,
     /// `None` for a node without peers.
     pub drain: Option<Drain>,
+    pub has_checkpoint: bool,
 }
 
 impl Admin {

@@ -3,7 +3,7 @@
 use super::limits::unexpected;
 use super::{Admin, AdminError, CLUSTER_TIMEOUT};
 use crate::engine::accounting::ledger::{
-    Command, CommandOutcome, ExportCursor, ExportPage, ExportRequest, Import, Merged,
+    Command, CommandOutcome, ExportCursor, ExportPage, ExportRequest, Import, Merged, SaveStep,
 };
 use crate::owner::{AdminQuery, AdminReply};
 use crate::peers::Audience;
@@ -54,8 +54,15 @@ impl Admin {
     /// When the cluster does not answer, or the node has stopped.
     #[doc(hidden)]
     pub async fn import(&self, import: Import) -> Result<Merged, AdminError> {
+        let has_settings = import.entries.iter().any(|entry| entry.counts_for().is_none());
         let merged = self.merge(&Command::Import(import)).await?;
         self.until_known(Audience::AllNodes).await;
+        if has_settings {
+            self.until_saved().await?;
+        } else {
+            // The charges come in thousands of parts, which cannot each wait for a save.
+            self.take_save_step(SaveStep::Request).await?;
+        }
         Ok(merged)
     }
 

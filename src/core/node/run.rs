@@ -220,7 +220,8 @@ impl Run {
         let allowed = may_own.subscribe();
         self.join(config, may_own).await?;
         consensus::until_level_is_served(&consensus, &self.submitter).await?;
-        let is_opened = self.continuity.is_active().then(|| self.open_and_keep_ledger());
+        let is_opened = self.continuity.is_active().then(|| self.open_ledger());
+        self.keep_ledger(is_opened.clone());
         let ownership = Ownership { may_own: allowed, cold_start_hold, is_opened };
         let ledger = consensus.ledger().clone();
         let submitter = self.submitter.clone();
@@ -287,22 +288,48 @@ impl Run {
         self.tasks.spawn(route.clone().send_pending_adjustments(clock));
         Ok(Serving {
             route,
-            admin: admin::Parts { consensus, peers, names, owners, responder, submitter, drain },
+            admin: admin::Parts {
+                consensus,
+                peers,
+                names,
+                owners,
+                responder,
+                submitter,
+                drain,
+                has_checkpoint: self.continuity.has_checkpoint(),
+            },
         })
     }
 
-    /// Starts the task for the checkpoint. Returns whether nodes may join the ring.
-    fn open_and_keep_ledger(&mut self) -> watch::Receiver<bool> {
+    /// Starts the task that fills an empty ledger. Returns whether nodes may join the ring.
+    fn open_ledger(&mut self) -> watch::Receiver<bool> {
         let continuity = self.continuity.clone();
         let consensus = Arc::clone(&self.consensus);
         let submitter = self.submitter.clone();
         let (opened, is_opened) = watch::channel(false);
-        self.tasks.spawn(async move {
-            continuity.open_ledger(&consensus, &submitter).await;
+        self.end_with(async move {
+            if let Err(reason) = continuity.open_ledger(&consensus, &submitter).await {
+                return RunEnd::Stop(reason);
+            }
             opened.send_replace(true);
-            continuity.keep(&consensus).await;
+            std::future::pending().await
         });
         is_opened
+    }
+
+    /// Starts the task that saves checkpoints and warns of the cold-start wait.
+    fn keep_ledger(&mut self, is_opened: Option<watch::Receiver<bool>>) {
+        let continuity = self.continuity.clone();
+        let consensus = Arc::clone(&self.consensus);
+        let submitter = self.submitter.clone();
+        self.tasks.spawn(async move {
+            if let Some(mut is_opened) = is_opened
+                && is_opened.wait_for(|is_opened| *is_opened).await.is_err()
+            {
+                return;
+            }
+            Box::pin(continuity.keep(&consensus, &submitter)).await;
+        });
     }
 
     /// How the cluster ends, if this run stops now as its last leader.

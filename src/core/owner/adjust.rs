@@ -58,6 +58,7 @@ pub(crate) async fn adjust(
             Verdict::Done { .. }
             | Verdict::Charged { .. }
             | Verdict::NotBefore { .. }
+            | Verdict::AwaitsSave(_)
             | Verdict::Scoped(_)
             | Verdict::Leased { .. } => return None,
         }

@@ -320,7 +320,7 @@ impl AdminResponder {
         }
         // Ledger time advances only with entries, and an idle cluster writes none.
         let (stamp, applied_at) = self.ledger.newest_stamp();
-        let ends_at = self.ledger.cold_start().map(ColdStart::ends_at).unwrap_or_default();
+        let ends_at = self.ledger.cold_start().map(ColdStart::matters_until).unwrap_or_default();
         let cold_start_left = ends_at.saturating_since(stamp + now.saturating_since(applied_at));
         let events = self.timeline.events();
         let exits = self.exits();

@@ -304,6 +304,7 @@ impl OwnersHandle {
                 | Verdict::Done { .. }
                 | Verdict::Charged { .. }
                 | Verdict::NotBefore { .. }
+                | Verdict::AwaitsSave(_)
                 | Verdict::Scoped(_)
                 | Verdict::Adjusted { .. } => None,
             });

@@ -70,11 +70,19 @@ pub enum Fault {
     OvertakingIgnored,
     /// No call goes alone to find out what is left of a budget.
     NoProbe,
+    /// A long limit runs further ahead of the checkpoint than its lead.
+    LeadUnbounded,
+    /// A checkpoint lacks the costs that are announced.
+    AnnouncementNotSaved,
+    /// After a crash, the lead of a long limit does not count as used.
+    LostLeadForgotten,
+    /// After a second crash, the loss of the first one does not count any more.
+    EarlierLossForgotten,
 }
 
 impl Fault {
     /// All faults.
-    pub const ALL: [Self; 31] = [
+    pub const ALL: [Self; 35] = [
         Self::GrantBeforeCommit,
         Self::IncarnationIgnored,
         Self::FailedOwnerRefunded,
@@ -106,6 +114,10 @@ impl Fault {
         Self::LaterCallsForgotten,
         Self::OvertakingIgnored,
         Self::NoProbe,
+        Self::LeadUnbounded,
+        Self::AnnouncementNotSaved,
+        Self::LostLeadForgotten,
+        Self::EarlierLossForgotten,
     ];
 
     /// Whether this fault is planted.

@@ -6,6 +6,7 @@ use super::access::AuthorizedCaller;
 use super::within_quorum_timeout;
 use crate::admin::{Admin, ConnectionReport, NodeId};
 use crate::client::AcquireError;
+use crate::engine::accounting::limiter::SHORT_WINDOW;
 use crate::engine::model::key::ConnectionKey;
 use crate::events;
 use crate::peers::Audience;
@@ -41,7 +42,8 @@ pub(super) enum Change {
     Reset,
 }
 
-/// Commits a change. If an operator makes it, all nodes show it when this returns.
+/// Commits a change. If an operator makes it, all nodes show it and the checkpoint has it when this
+/// returns.
 ///
 /// # Errors
 /// The outer error: the caller may not use the connection, or the cluster cannot commit the change.
@@ -72,6 +74,15 @@ pub(super) async fn change_connection(
     let changed = changed.await?;
     if changed.is_ok() && caller.check_operator().is_ok() {
         admin.until_known(Audience::Replicas).await;
+        match change {
+            // Callers also report their platforms' refusals this way, which must be quick and must
+            // not fail for lack of a checkpoint.
+            Change::Penalize(pause) if pause <= SHORT_WINDOW => {}
+            Change::Penalize(_) => drop(admin.until_saved().await),
+            Change::Pause | Change::Resume | Change::Reset => {
+                admin.until_saved().await.map_err(|error| Problem::from_admin_error(&error))?;
+            }
+        }
     }
     Ok(changed)
 }

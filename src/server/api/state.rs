@@ -14,8 +14,8 @@ use crate::serving::Problem;
 use crate::wire::fields::{BadField, parse_duration};
 use crate::wire::{state as wire, v1};
 
-/// The hold of a new cluster covers shorter windows, unless it is configured otherwise.
-const DEFAULT_MIN_WINDOW: Duration = crate::config::DEFAULT_COLD_START_HOLD;
+/// A new cluster soon outlasts the charges of shorter windows.
+const DEFAULT_MIN_WINDOW: Duration = crate::engine::accounting::limiter::SHORT_WINDOW;
 
 fn failed(error: AdminError) -> Problem {
     Problem::from_admin_error(&error)

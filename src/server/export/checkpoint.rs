@@ -10,14 +10,16 @@ use std::time::Duration;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-use super::line::{CheckpointHeader, End, Header, Line};
+use super::line::{CheckpointHeader, End, Header, LeadFields, Line, LossFields};
 use super::reader::{self, Export, Parts, ReadError};
 use super::{attachment, selection};
 use crate::checkpoint::{CheckpointFormat, Decoded, Encoded, Label};
 use crate::clock;
 use crate::engine::accounting::ledger::{
-    Extent, FileReport, Fingerprint, Import, LedgerSnapshot, Setting, StateEntry,
+    Extent, FileReport, Fingerprint, Import, Lead, LedgerSnapshot, Setting, StateEntry,
 };
+use crate::engine::accounting::limiter::{Loss, Losses};
+use crate::engine::base::time::LedgerTime;
 use crate::engine::model::grant::{ClusterId, NodeId};
 use crate::events;
 use crate::gateway::encode_stored_upstream;
@@ -66,6 +68,24 @@ fn millis(span: Duration) -> u64 {
     u64::try_from(span.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
 }
 
+fn to_loss_fields(loss: &Loss) -> LossFields {
+    LossFields {
+        age_millis: u64::try_from(loss.age.as_millis()).unwrap_or(u64::MAX),
+        sixteenths: loss.parts,
+        paced_for_millis: millis(loss.paced_for),
+        has_leases: loss.has_leases,
+    }
+}
+
+const fn parse_loss(fields: &LossFields) -> Loss {
+    Loss {
+        age: Duration::from_millis(fields.age_millis),
+        parts: fields.sixteenths,
+        paced_for: Duration::from_millis(fields.paced_for_millis),
+        has_leases: fields.has_leases,
+    }
+}
+
 impl ExportAsCheckpoint {
     fn write(
         &self,
@@ -101,6 +121,12 @@ impl ExportAsCheckpoint {
             saved_at_millis: millis(label.saved_at),
             is_final: label.is_final,
             left_out_for_millis: millis(left_out.longest.max(label.left_out_for)),
+            losses: label.losses.iter().map(to_loss_fields).collect(),
+            lead: label.lead.map(|lead| LeadFields {
+                stamp_nanos: lead.stamp.as_nanos(),
+                paced_for_millis: millis(lead.paced_for),
+                has_leases: lead.has_leases,
+            }),
         });
         let header = Header::new(label.cluster.to_string(), (self.date)(label.saved_at));
         let mut head = GzEncoder::new(Vec::new(), Compression::default());
@@ -139,13 +165,19 @@ fn read(bytes: &[u8]) -> Result<(Label, Export), String> {
         ReadError::Invalid(problem) => format!("it cannot be read{problem}"),
     })?;
     let cluster = u128::from_str_radix(&export.header.cluster, 16).ok();
-    let (header, cluster) = (export.header.checkpoint.zip(cluster))
+    let (header, cluster) = (export.header.checkpoint.as_ref().zip(cluster))
         .ok_or("it is an export, not a checkpoint: use `turnstile import` for it")?;
     let label = Label {
         cluster: ClusterId(cluster),
         saved_at: Duration::from_millis(header.saved_at_millis),
         is_final: header.is_final,
         left_out_for: Duration::from_millis(header.left_out_for_millis),
+        losses: header.losses.iter().rev().map(parse_loss).fold(Losses::default(), Losses::and),
+        lead: header.lead.map(|lead| Lead {
+            stamp: LedgerTime::from_nanos(lead.stamp_nanos),
+            paced_for: Duration::from_millis(lead.paced_for_millis),
+            has_leases: lead.has_leases,
+        }),
     };
     Ok((label, export))
 }
@@ -207,12 +239,19 @@ mod tests {
     use crate::engine::model::key::ConnectionKey;
     use crate::engine::model::rate::RateLimit;
 
-    const LABEL: Label = Label {
-        cluster: ClusterId(7),
-        saved_at: Duration::from_millis(1_800_000_000_123),
-        is_final: true,
-        left_out_for: Duration::ZERO,
-    };
+    fn label() -> Label {
+        let paced_for = Duration::from_secs(30);
+        let lead = Lead { stamp: LedgerTime::from_nanos(9), paced_for, has_leases: true };
+        let earlier = Losses::default().and(Loss::whole(Duration::from_secs(90)));
+        Label {
+            cluster: ClusterId(7),
+            saved_at: Duration::from_millis(1_800_000_000_123),
+            is_final: true,
+            left_out_for: Duration::ZERO,
+            losses: earlier.and(lead.lost_after(paced_for)),
+            lead: Some(lead),
+        }
+    }
 
     fn format() -> ExportAsCheckpoint {
         ExportAsCheckpoint {
@@ -250,14 +289,15 @@ mod tests {
         let ledger = ledger(600);
         let count = 600;
         for max_bytes in [2_000, 10_000, 1 << 20] {
-            let encoded = format().encode(&ledger, LABEL, Duration::ZERO, max_bytes).unwrap();
+            let encoded = format().encode(&ledger, label(), Duration::ZERO, max_bytes).unwrap();
             assert!(encoded.bytes.len() <= max_bytes);
             assert_eq!(encoded.left_out == 0, max_bytes == 1 << 20);
             let left_out_for = Duration::from_secs(encoded.left_out as u64);
-            let Decoded { label, parts, snapshot } = format().decode(&encoded.bytes).unwrap();
+            let Decoded { label: found, parts, snapshot } =
+                format().decode(&encoded.bytes).unwrap();
             let is_whole = snapshot.unwrap().into_ledger() == ledger.clone().into_ledger();
             assert_eq!(is_whole, max_bytes == 1 << 20);
-            assert_eq!(label, Label { left_out_for, ..LABEL });
+            assert_eq!(found, Label { left_out_for, ..label() });
             let kept: Vec<_> =
                 parts.flat_map(|part| part.entries).map(|entry| worth(&entry)).collect();
             let longest = (left_out_for.as_secs() + 1..=count).rev().map(Duration::from_secs);
@@ -268,7 +308,7 @@ mod tests {
 
     #[test]
     fn no_part_of_a_damaged_checkpoint_is_used() {
-        let bytes = format().encode(&ledger(3), LABEL, Duration::ZERO, 1 << 20).unwrap().bytes;
+        let bytes = format().encode(&ledger(3), label(), Duration::ZERO, 1 << 20).unwrap().bytes;
         let whole = format().decode(&bytes).unwrap();
         let parts: Vec<_> = whole.parts.collect();
         let is_same = |decoded: Decoded| {

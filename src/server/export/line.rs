@@ -36,7 +36,7 @@ pub const VERSION: u32 = 1;
 /// The oldest release that reads every line that this release writes.
 ///
 /// A reader refuses a header that names a newer release than its own, and a cluster that refuses
-/// its checkpoint grants its quotas again. So when lines get a new field, only a file that uses the
+/// its checkpoint does not start. So when lines get a new field, only a file that uses the
 /// field may name a newer release.
 const OLDEST_READER: &str = "0.3.0";
 
@@ -94,13 +94,37 @@ impl Header {
 }
 
 /// What only a checkpoint states. An import does not use it.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct CheckpointHeader {
     /// Since 1970.
     pub saved_at_millis: u64,
     pub is_final: bool,
     pub left_out_for_millis: u64,
+    /// The latest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub losses: Vec<LossFields>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lead: Option<LeadFields>,
+}
+
+/// The unsaved charges of a former cluster.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct LossFields {
+    pub age_millis: u64,
+    pub sixteenths: u32,
+    pub paced_for_millis: u64,
+    pub has_leases: bool,
+}
+
+/// How far the cluster may have run ahead of its checkpoint.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct LeadFields {
+    pub stamp_nanos: u64,
+    pub paced_for_millis: u64,
+    pub has_leases: bool,
 }
 
 #[derive(Serialize, Deserialize)]

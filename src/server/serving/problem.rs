@@ -236,6 +236,7 @@ impl Problem {
             | StopReason::Replaced
             | StopReason::UnknownLevel(_)
             | StopReason::IncompatiblePeer { .. }
+            | StopReason::UnreadableCheckpoint { .. }
             | StopReason::Internal { .. } => "NODE_FAILED",
             _ => return Self::unlisted(message),
         };
@@ -336,6 +337,7 @@ impl Problem {
             AdminError::UpgradeNeeded(_) => Self::upgrade_needed(error.to_string()),
             AdminError::Stopped { reason } => Self::stopped(reason, error.to_string()),
             AdminError::NoQuorum { .. } => Self::no_quorum(error),
+            AdminError::NotSaved { .. } => Self::unavailable("NOT_SAVED", error.to_string()),
             _ => Self::unlisted(error.to_string()),
         }
     }

@@ -214,8 +214,7 @@ impl Reader {
         };
         gateway.proxy = self.proxy();
         let declared = self.declaration(&gateway);
-        // The default of the hold depends on whether there are peers.
-        node.cold_start_hold = self.is_set(COLD_START_HOLD.key).then_some(hold?);
+        node.cold_start_hold = hold;
         node.storage = storage?;
         node.expected_node = expected_node;
         node.cluster = cluster?;

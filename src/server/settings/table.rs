@@ -20,7 +20,7 @@ use super::key::{Key, Row, Setting};
 use super::{LibraryConfig, LogFilter, LogFormat, Reader, rule};
 use crate::api::{AllowedOrigins, Bounds, FaultInjection};
 use crate::checkpoint::CheckpointPlace;
-use crate::config::{DEFAULT_COLD_START_HOLD, NodeConfig};
+use crate::config::NodeConfig;
 use crate::engine::cluster::healing::DEFAULT_DELAY;
 use crate::engine::model::grant::NodeId;
 use crate::gateway::{GatewayConfig, ProxyUrl};
@@ -205,14 +205,14 @@ settings! {
             default: || span(DEFAULT_DELAY),
             example: r#""2m""#,
         }
-        /// Each connection waits for its longest window, but no longer than this. Set it to
-        /// `"0s"` if no cluster came before this one.
+        /// A new cluster holds each connection back for its longest window, or until a checkpoint
+        /// or `turnstile end-wait` ends that wait. This setting bounds the wait instead, so calls
+        /// in longer windows can be granted twice. Set it to `"0s"` in tests.
         COLD_START_HOLD: Duration = SPAN {
             name: "cold_start_hold",
             help: "Longest time for which a new cluster or node grants nothing on a connection, in \
                    case another has just used its limit",
-            default: || span(DEFAULT_COLD_START_HOLD),
-            default_text: "60s, and none without --peers",
+            default_text: "each connection's longest window, and none without --peers",
             example: r#""60s""#,
         }
     }

@@ -12,9 +12,7 @@ from harness import IS_LONG, PATIENCE, wait_until
 import state
 from fleet import Fleet
 from manifests import Resource
-from meter import DAILY, PER_MINUTE, PER_SECOND
-
-SAVE_SECONDS = 30
+from meter import DAILY, PER_MINUTE
 
 pytestmark = [pytest.mark.slow, pytest.mark.one_pod_if_short]
 
@@ -40,7 +38,6 @@ def test_after_all_pods_are_killed_the_next_cluster_has_the_checkpoint_and_holds
 ) -> None:
     former = fleet.found()
     state.set_up(fleet)
-    wait_until(lambda: used_quota(fleet.namespace.checkpoint()) >= state.USED, what="a checkpoint")
     pods = fleet.working()
     for pod in pods:
         pod.kill()
@@ -53,10 +50,10 @@ def test_after_all_pods_are_killed_the_next_cluster_has_the_checkpoint_and_holds
     state.check_settings(fleet)
     exported = [json.loads(line) for line in fleet.run_cli("export").splitlines()]
     assert used_quota(exported) >= state.USED
+    state.check_quota(fleet)
     assert former != fleet.until_complete() == fleet.namespace.holder()
     if IS_LONG:
         assert fleet.take(PER_MINUTE, within=2 * PATIENCE) - began >= PER_MINUTE.seconds
-        state.check_quota(fleet)
 
 
 @pytest.mark.parametrize(
@@ -64,19 +61,17 @@ def test_after_all_pods_are_killed_the_next_cluster_has_the_checkpoint_and_holds
     [(export("0.3.0", 1)[:-20], "damaged"), (export("99.0.0", 2), "newer")],
     ids=["damaged", "of a newer release"],
 )
-def test_an_unreadable_checkpoint_is_left_untouched_and_the_cluster_holds(
+def test_an_unreadable_checkpoint_is_left_untouched_and_the_cluster_waits_for_it(
     fleet: Fleet, content: bytes, cause: str
 ) -> None:
     fleet.namespace.store_checkpoint(content)
     stored = fleet.namespace.secret()
-    fleet.found()
-    state.check_hold(fleet)
-    assert fleet.succeed("GET", "/v1/limits")["limits"] == []
+    fleet.start()
+    wait_until(lambda: "waits for its checkpoint" in fleet.logs(), what="the warning")
     warnings = [line for line in fleet.logs().splitlines() if fleet.namespace.secret_name in line]
-    assert any(cause in line for line in warnings), warnings
+    assert any(cause in line and "kubectl patch" in line for line in warnings), warnings
+    assert fleet.namespace.secret() == stored
 
-    fleet.succeed("POST", "/v1/connections/crm/worth-saving/pause", {})
-    fleet.meter(PER_SECOND, period=1).grants_in(SAVE_SECONDS + 2)
-    assert fleet.namespace.secret() == stored
-    fleet.delete(fleet.working())
-    assert fleet.namespace.secret() == stored
+    fleet.namespace.store_checkpoint(b"")
+    fleet.until_complete()
+    assert fleet.succeed("GET", "/v1/limits")["limits"] == []

@@ -95,9 +95,8 @@ def test_a_cluster_heals_without_its_delay_when_two_voters_are_deleted(
         )
     )
     state.check_settings(fleet)
-    if IS_LONG:
-        state.check_quota(fleet)
-    else:
+    state.check_quota(fleet)
+    if not IS_LONG:
         state.check_hold(fleet)
     meter.first_grant(TIGHT[0], began)
     meter.check_limits()

@@ -119,6 +119,7 @@ impl Oracle {
             Command::Propose(batch) => self.check_batch(batch, outcome),
             Command::SetResource { .. } => panic!("no client shares a connection here"),
             Command::Calendar(_) => panic!("no limit is a quota here"),
+            Command::Save(_) => panic!("no checkpoint is saved here"),
             Command::Restore(_) => panic!("nothing is migrated here"),
             Command::Declare(_) | Command::Import(_) => panic!("no file is read here"),
             Command::SetLimits { pattern, limits, .. } => {

@@ -138,6 +138,7 @@ impl From<&CommandOutcome> for Reply {
             CommandOutcome::MarkedDown { .. }
             | CommandOutcome::Ticked
             | CommandOutcome::ColdStartWaitBegun
+            | CommandOutcome::Saves(_)
             | CommandOutcome::LevelRaised { .. }
             | CommandOutcome::LimitsSet { .. }
             | CommandOutcome::TooManyPolicies { .. }

@@ -24,6 +24,7 @@ mod clock;
 mod configuration;
 mod consensus;
 mod coverage;
+mod crashes;
 mod drain;
 mod elections;
 mod faults;
@@ -168,6 +169,10 @@ fn every_planted_fault_is_found() {
             Fault::OldGenerationGrants | Fault::LeaseTakenBlindly => {
                 healing::finds_fault(&format!("{fault:?}"))
             }
+            Fault::LeadUnbounded
+            | Fault::AnnouncementNotSaved
+            | Fault::LostLeadForgotten
+            | Fault::EarlierLossForgotten => crashes::finds_fault(&format!("{fault:?}")),
             _ => find_fault(&format!("{fault:?}"), QuorumRule::Joint)
                 .is_some_and(|report| report.seed <= SEEDS),
         }

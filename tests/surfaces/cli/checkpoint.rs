@@ -76,6 +76,49 @@ fn only_an_orderly_end_spares_the_next_node_its_hold() {
 }
 
 #[test]
+fn a_killed_node_loses_no_command_and_no_burst() {
+    let directory = temporary_directory();
+    let checkpoint = directory.path().join("state.gz");
+    let scoped = "test/scoped --limit 99/1s --scope user=2/1d";
+    let mut first = start(&checkpoint, &[]);
+    for request in [DAILY, scoped] {
+        assert!(is_granted(&first, request) && is_granted(&first, request));
+    }
+    first.succeed("limits set test/set --limit 4711/1h");
+    first.server.kill();
+
+    let second = start(&checkpoint, &[]);
+    assert!(second.succeed("export").contains(":4711,"));
+    assert_eq!((0..11).take_while(|_| is_granted(&second, DAILY)).count(), 8);
+    second.succeed("acquire test/scoped --limit 99/1s --scope other=2/1d");
+    assert!(!is_granted(&second, scoped));
+}
+
+#[test]
+fn while_saving_fails_only_a_burst_beyond_the_lead_waits() {
+    let directory = temporary_directory();
+    let checkpoint = directory.path().join("state.gz");
+    let node = start(&checkpoint, &[]);
+    node.succeed("pause test/saved");
+    fs::write(&checkpoint, "not a checkpoint").unwrap();
+    node.succeed("acquire test/large --limit 1600/1d --cost 100");
+    node.succeed("acquire test/short --limit 1600/60s --cost 1600");
+    assert!(!is_granted(&node, "test/large --limit 1600/1d --cost 100"));
+    fs::remove_file(&checkpoint).unwrap();
+    node.succeed("acquire test/large --limit 1600/1d --cost 1500 --timeout 30");
+}
+
+#[test]
+fn a_data_directory_waits_for_no_save_after_its_checkpoint_is_turned_off() {
+    let directory = temporary_directory();
+    let data = directory.path().join("data");
+    let mut command = turnstile(&["node", "--listen=127.0.0.1:0", "--data"]);
+    command.arg(&data).arg("--checkpoint").arg(directory.path().join("state.gz"));
+    stop(RunningNode::start(&mut command));
+    RunningNode::on_disk(&data).succeed(&format!("acquire {DAILY} --cost 7 --timeout 20"));
+}
+
+#[test]
 fn an_orderly_end_does_not_shorten_the_hold() {
     let directory = temporary_directory();
     let checkpoint = directory.path().join("state.gz");
@@ -178,7 +221,8 @@ async fn a_checkpoint_keeps_what_a_data_directory_keeps() {
     // This node does not allow the upstream's host, and leaves a checkpoint that is not final.
     start(&checkpoint, &flags[..2]).signal("KILL");
 
-    let last = start(&checkpoint, &flags);
+    // The killed node may have granted holds, which would be waited for.
+    let last = start(&checkpoint, &[&flags[..], &["--cold-start-hold=0s"]].concat());
     post(&last, "reconcile", &json!({ "permit": grant["permit"], "tokens": 10 })).await;
     post(&last, "acquire", &request).await;
     let export = last.succeed("export");
@@ -193,7 +237,7 @@ async fn a_checkpoint_keeps_what_a_data_directory_keeps() {
 }
 
 #[test]
-fn a_checkpoint_that_cannot_be_read_stays_untouched() {
+fn a_checkpoint_that_cannot_be_read_stays_untouched_and_ends_the_start() {
     let directory = temporary_directory();
     let checkpoint = directory.path().join("state.gz");
     let first = start(&checkpoint, &[]);
@@ -204,10 +248,9 @@ fn a_checkpoint_that_cannot_be_read_stays_untouched() {
     for (bytes, problem) in [(whole[..whole.len() - 3].to_vec(), "is damaged"), (newer, "is newer")]
     {
         fs::write(&checkpoint, &bytes).unwrap();
-        let node = start(&checkpoint, HOLD);
-        assert!(!is_granted(&node, DAILY));
-        assert!(node.run(&["doctor"]).stdout.contains(problem));
-        let log = stop(node);
+        let output = run(memory_node().arg("--checkpoint").arg(&checkpoint));
+        let log = output.stderr;
+        assert_ne!(output.code, Some(0));
         assert!(log.contains(problem) && log.contains("move the file away"), "{log}");
         assert_eq!(fs::read(&checkpoint).unwrap(), bytes);
     }

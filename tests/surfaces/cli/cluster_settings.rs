@@ -201,7 +201,7 @@ fn nameserver_needs_an_address_and_names_to_resolve() {
 fn cold_start_hold_is_a_duration() {
     assert_eq!(
         show_config(&[LISTEN, THREE])["cold_start_hold"],
-        json!({ "value": "60s", "source": "default" })
+        json!({ "value": null, "source": "default" })
     );
     for span in ["0s", "1500ms", "2m", "1h", "1d", "1.5s"] {
         let flag = format!("--cold-start-hold={span}");

@@ -68,15 +68,18 @@ fn a_long_window_needs_a_disk_or_a_checkpoint_that_is_saved() {
     let home = temporary_directory();
     let saved = home.path().join("saved");
     let damaged = home.path().join("damaged");
-    std::fs::write(&damaged, "not a checkpoint").unwrap();
     let nodes = [
         RunningNode::on_disk(&home.path().join("data")),
         RunningNode::start(memory_node().arg("--checkpoint").arg(saved)),
-        RunningNode::start(memory_node().arg("--checkpoint").arg(damaged)),
+        RunningNode::start(memory_node().arg("--checkpoint").arg(&damaged)),
     ];
     for node in &nodes {
         node.succeed("acquire github/acme --limit 5000/1h");
     }
+    std::fs::write(&damaged, "not a checkpoint").unwrap();
+    let unsaved =
+        nodes[2].start_command(&["limits", "set", "github/acme", "--limit=5000/1h"]).wait();
+    assert!(unsaved.stderr.contains("no checkpoint was saved"), "{}", unsaved.stderr);
     wait_until("the checkpoint has failed", || !diagnose(&nodes[2]).problems().is_empty());
     let found = diagnose(&nodes[2]);
     assert_eq!(found.problems(), ["checkpointFails"]);

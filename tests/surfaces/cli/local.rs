@@ -209,6 +209,23 @@ fn a_node_that_lacks_the_log_of_a_killed_one_holds_back_a_whole_window() {
 }
 
 #[test]
+fn an_unreadable_checkpoint_of_a_previous_release_fails_the_start_with_its_cause() {
+    let user = User::new();
+    drop(FoundNode(user.node()));
+    let hosts = user.home.path().join(".local/state/turnstile-local");
+    let directory = fs::read_dir(hosts).unwrap().next().unwrap().unwrap().path();
+    let checkpoint = directory.join("node.checkpoint");
+    fs::write(directory.join("node.json"), r#"{"saves_checkpoints":true}"#).unwrap();
+    fs::write(&checkpoint, "not a checkpoint").unwrap();
+    for _ in 0..2 {
+        let failed = run(&mut user.command(&["local"]));
+        assert!(failed.stderr.contains("move the file away"), "{}", failed.stderr);
+    }
+    fs::remove_file(checkpoint).unwrap();
+    assert!(!FoundNode(user.node()).grants("1/1h"));
+}
+
+#[test]
 fn a_node_that_is_not_used_ends_and_leaves_nothing_to_hold_back_for() {
     let user = User::new();
     let started = run(&mut user.command(&["local", "--idle-timeout", "3s"]));

@@ -66,6 +66,7 @@ async fn each_call_is_refused_without_its_role() {
     let node = ServerProcess::start(turnstile(&args).arg(&file));
     let further = [
         ("POST", "/turnstile.v1.AdminService/ResetConnection", Needed::Operator),
+        ("POST", "/turnstile.v1.AdminService/EndColdStartWait", Needed::Operator),
         ("POST", "/turnstile.v1.AdminService/Unknown", Needed::Operator),
         ("GET", "/unknown", Needed::AnyRole),
     ];

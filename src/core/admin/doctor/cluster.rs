@@ -75,7 +75,7 @@ pub(super) fn of_wait(left: Duration, nodes: &[v1::Examination]) -> Option<Findi
              while its window is longer than the cluster's age. That ends within {left} s.\
              {probation}"
         ),
-        "No action is needed. A change of `cold_start_hold` applies only to the next new cluster.",
+        "If no cluster has used the limits, `turnstile end-wait` ends the wait.",
     ))
 }
 

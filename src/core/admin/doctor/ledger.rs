@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::finding::{Check, Finding, Severity, examples, named, roughly};
-use crate::config::DEFAULT_COLD_START_HOLD;
+use crate::engine::accounting::limiter::SHORT_WINDOW;
 use crate::wire::v1;
 
 pub(super) fn of_pauses(ledger: &v1::LedgerExamination) -> Vec<Finding> {
@@ -100,8 +100,10 @@ pub(super) fn of_checkpoint(nodes: &[v1::Examination]) -> Option<Finding> {
                 .finds(
                     "checkpointFails",
                     Severity::Problem,
-                    &format!("A new cluster would lack what the leader has not saved to {place}."),
-                    &format!("{warning}. The leader tries again every 30 s."),
+                    &format!(
+                        "The leader cannot save to {place}, so bursts in long windows are slowed."
+                    ),
+                    &format!("{warning}. The leader keeps trying."),
                 )
                 .about(&place),
         );
@@ -153,14 +155,14 @@ pub(super) fn of_windows(
     Some(Check::Deploy.finds(
         "longWindows",
         // A node without peers has no wait by default, which is a fair choice for short windows.
-        Severity::problem_if(window > DEFAULT_COLD_START_HOLD),
+        Severity::problem_if(window > SHORT_WINDOW),
         &format!(
             "If all nodes stop together, the limit {} can be granted twice: its charges are only \
              in memory or in the pods' own volumes, and a new cluster {waits}.",
             ledger.longest_limit
         ),
-        "Give the nodes a `checkpoint` or a data directory on a lasting disk, or raise \
-         `cold_start_hold` to the longest window.",
+        "Give the nodes a `checkpoint` or a data directory on a lasting disk. With peers, you can \
+         also remove `cold_start_hold`.",
     ))
 }
 

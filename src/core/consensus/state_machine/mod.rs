@@ -23,7 +23,7 @@ use super::storage::{self, ENTRIES_PER_TURN, SnapshotStore};
 use super::types::{Entry, LogId, Meta, Snapshot, StoredMembership, TypeConfig};
 use crate::clock::Clock;
 use crate::engine::accounting::ledger::{
-    CommandOutcome, EntrySteps, Ledger, LedgerSnapshot, Level, Policies, RegisteredUpstreams,
+    CommandOutcome, EntrySteps, Ledger, LedgerSnapshot, Level, Policies, RegisteredUpstreams, Saves,
 };
 use crate::engine::base::time::Timestamp;
 use crate::engine::model::grant::LogIndex;
@@ -50,6 +50,7 @@ pub(crate) struct StateMachine {
     /// Notified when an entry has raised the level, but not when a snapshot has.
     level_raised: watch::Sender<()>,
     policies: watch::Sender<Arc<Policies>>,
+    saves: watch::Sender<Saves>,
     upstreams: Arc<watch::Sender<Arc<RegisteredUpstreams>>>,
     snapshots: Arc<Snapshots>,
     /// The error that has stopped this state machine.
@@ -69,6 +70,7 @@ impl StateMachine {
         let level = watch::Sender::new(ledger.level());
         let policies = watch::Sender::new(Arc::new(ledger.policies().clone()));
         let upstreams = Arc::new(watch::Sender::new(Arc::new(ledger.upstreams().clone())));
+        let saves = watch::Sender::new(*ledger.saves());
         let applied = AppliedState {
             ledger,
             last: meta.last_log_id,
@@ -83,6 +85,7 @@ impl StateMachine {
             level,
             level_raised: watch::Sender::new(()),
             policies,
+            saves,
             upstreams,
             snapshots,
             failure: watch::Sender::new(None),
@@ -107,6 +110,7 @@ impl StateMachine {
             ring,
             level: self.level.subscribe(),
             policies,
+            saves: self.saves.subscribe(),
             upstreams: self.upstreams.subscribe(),
             rings: Arc::downgrade(&self.ring),
             upstreams_sender: Arc::downgrade(&self.upstreams),
@@ -200,23 +204,25 @@ impl StateMachine {
         }
     }
 
-    /// Publishes the ledger's level, ring, upstreams and policies if they have changed.
+    /// Publishes the ledger's level, saves, ring, upstreams and policies if they have changed.
     fn publish_changes(&self) {
         let ring = self.ring.borrow().epoch();
         let upstreams = self.upstreams.borrow().changed_at();
         let policies = self.policies.borrow().changed_at();
         // The ledger is locked only for the copies. A task that reads one of these values may wait
         // for the ledger.
-        let (level, ring, upstreams, policies) = {
+        let (level, saves, ring, upstreams, policies) = {
             let ledger = &self.applied.lock().ledger;
             (
                 ledger.level(),
+                *ledger.saves(),
                 (ledger.ring().epoch() > ring).then(|| ledger.ring().clone()),
                 (ledger.upstreams().changed_at() > upstreams).then(|| ledger.upstreams().clone()),
                 (ledger.policies().changed_at() != policies).then(|| ledger.policies().clone()),
             )
         };
         self.level.send_if_modified(|known| std::mem::replace(known, level) != level);
+        self.saves.send_if_modified(|known| std::mem::replace(known, saves) != saves);
         if let Some(ring) = ring {
             publish(&self.ring, ring);
         }

@@ -12,6 +12,7 @@ use crate::engine::accounting::allocation::{ClientId, Token};
 use crate::engine::accounting::ledger::ColdStart;
 use crate::engine::accounting::ledger::{
     FilesStatus, Fingerprint, LedgerEntry, LedgerSnapshot, Level, Policies, RegisteredUpstreams,
+    Saves,
 };
 use crate::engine::accounting::limiter::Limiter;
 use crate::engine::base::time::{LedgerTime, Timestamp};
@@ -28,6 +29,7 @@ pub(crate) struct LedgerReader {
     pub(super) ring: watch::Receiver<Arc<Ring>>,
     pub(super) level: watch::Receiver<Level>,
     pub(super) policies: watch::Receiver<Arc<Policies>>,
+    pub(super) saves: watch::Receiver<Saves>,
     pub(super) upstreams: watch::Receiver<Arc<RegisteredUpstreams>>,
     /// Weak, so that the channels close with the state machine and their subscribers notice.
     pub(super) rings: Weak<watch::Sender<Arc<Ring>>>,
@@ -145,6 +147,11 @@ impl LedgerReader {
     /// The limits that operators have set, as applied on this node, and their changes.
     pub(crate) fn policies(&self) -> watch::Receiver<Arc<Policies>> {
         self.policies.clone()
+    }
+
+    /// The ledger's record of its checkpoints, and its changes.
+    pub(crate) fn saves(&self) -> watch::Receiver<Saves> {
+        self.saves.clone()
     }
 
     /// The newest upstreams that this node knows, and their changes.

@@ -7,10 +7,13 @@
 //! ```
 //!
 //! Promises: a new cluster skips the cold-start wait only if there was no previous cluster, or if
-//! it has restored the final charges of the previous cluster. No grant of a running cluster waits
-//! for this module.
+//! it has restored the final charges of the previous cluster. Otherwise the wait covers all that
+//! the checkpoint may lack. While no checkpoint can be saved, every limit still grants at its even
+//! pace.
 
+mod holds;
 mod opening;
+mod predecessor;
 mod saver;
 
 use std::sync::Arc;
@@ -18,7 +21,7 @@ use std::time::Duration;
 
 use tokio::task::JoinSet;
 
-use self::saver::Saver;
+use self::saver::{Occasion, POLL_INTERVAL, Saver};
 use super::StartError;
 use super::peer_key::PeerKey;
 use crate::admin::Recovery;
@@ -27,6 +30,9 @@ use crate::clock::{self, Clock};
 use crate::config::{NodeConfig, Storage};
 use crate::consensus::Consensus;
 use crate::consensus::storage::DataDir;
+use crate::consensus::submitter::Submitter;
+use crate::engine::accounting::ledger::SaveStep;
+use crate::engine::base::time::LedgerTime;
 use crate::engine::model::grant::Epoch;
 use crate::events;
 use crate::kubernetes::{self, Kubernetes, Needs};
@@ -42,7 +48,9 @@ pub(super) struct Continuity {
     kubernetes: Option<Kubernetes>,
     has_lease: bool,
     saver: Option<Arc<Saver>>,
-    cold_start_wait: Duration,
+    has_peers: bool,
+    /// The setting `cold_start_hold`, if it is stated.
+    hold: Option<Duration>,
     /// Whether the node has belonged to another cluster.
     has_restarted: bool,
 }
@@ -114,13 +122,14 @@ impl Continuity {
             (Some(CheckpointPlace::Secret(name)), Some(api)) => Some(Store::Secret(name, api)),
             (Some(CheckpointPlace::Secret(_)) | None, _) => None,
         };
-        let cold_start_wait = config.effective_cold_start_hold();
-        let saver = store.zip(checkpoints).map(|(store, checkpoints)| {
-            Arc::new(Saver::new(store, checkpoints, cold_start_wait, clock))
-        });
+        let hold = config.cold_start_hold;
+        let saver = store
+            .zip(checkpoints)
+            .map(|(store, checkpoints)| Arc::new(Saver::new(store, checkpoints, hold, clock)));
         let kubernetes = api.filter(|_| has_pods);
         let has_lease = has_pods && heals;
-        Ok(Self { kubernetes, has_lease, saver, cold_start_wait, has_restarted: false })
+        let has_peers = config.cluster.is_some();
+        Ok(Self { kubernetes, has_lease, saver, has_peers, hold, has_restarted: false })
     }
 
     /// The source of the peers, if that is Kubernetes.
@@ -138,6 +147,10 @@ impl Continuity {
         self.saver.as_ref().map(|saver| Arc::clone(&saver.health))
     }
 
+    pub(super) const fn has_checkpoint(&self) -> bool {
+        self.saver.is_some()
+    }
+
     /// Whether a new cluster can learn about a previous cluster, from the Lease or a checkpoint.
     pub(super) const fn is_active(&self) -> bool {
         self.has_lease || self.saver.is_some()
@@ -151,11 +164,16 @@ impl Continuity {
         }
     }
 
-    /// Saves checkpoints while this node leads. Runs until it is dropped.
-    pub(super) async fn keep(&self, consensus: &Consensus) {
-        if let Some(saver) = &self.saver {
-            saver.save_regularly(consensus).await;
-        }
+    /// Saves checkpoints while this node leads, and warns of the cold-start wait. Runs until it is
+    /// dropped.
+    pub(super) async fn keep(&self, consensus: &Consensus, submitter: &Submitter) {
+        let saving = async {
+            match &self.saver {
+                Some(saver) => saver.save_regularly(consensus, submitter).await,
+                None => end_leads(consensus, submitter).await,
+            }
+        };
+        tokio::join!(saving, holds::warn_of_holds(consensus));
     }
 
     /// Saves the last checkpoint, and releases the Lease after an orderly end. Call this when the
@@ -163,7 +181,7 @@ impl Continuity {
     pub(super) async fn end(&self, consensus: &Consensus, ending: Ending) {
         let is_final = ending == Ending::Orderly;
         if let Some(saver) = &self.saver {
-            saver.save(consensus, is_final, END_TIMEOUT).await;
+            saver.save(consensus, Occasion::End { is_final }).await;
         }
         if let Some(kubernetes) = self.kubernetes.as_ref().filter(|_| is_final) {
             let release = kubernetes.release_lease(consensus.identity().cluster());
@@ -172,6 +190,19 @@ impl Continuity {
                 events::warn!(%error, "could not release the Lease, so the next cluster waits");
             }
         }
+    }
+}
+
+/// Frees long limits from waiting for saves, after an operator has turned the checkpoint off. Runs
+/// until it is dropped.
+async fn end_leads(consensus: &Consensus, submitter: &Submitter) {
+    let mut saves = consensus.ledger().saves();
+    while saves.wait_for(|saves| saves.has_lead()).await.is_ok() {
+        if speaks_for_cluster(consensus) {
+            let ended = SaveStep::Landed { stamp: LedgerTime::ZERO, has_lead: false };
+            drop(submitter.submit_as_leader(ended.into()).await);
+        }
+        clock::sleep(clock::until_tick(POLL_INTERVAL)).await;
     }
 }
 

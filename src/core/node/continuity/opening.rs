@@ -6,14 +6,17 @@
 
 use std::time::Duration;
 
-use super::saver::{Found, Saver, TIMEOUT, compute};
+use super::predecessor::{Downtime, id_of, shortened_wait};
+use super::saver::{Found, Occasion, Saver, compute};
 use super::{Continuity, has_opened};
 use crate::checkpoint::{Decoded, Label};
 use crate::clock;
 use crate::consensus::committer::CommitError;
 use crate::consensus::submitter::Submitter;
 use crate::consensus::{Consensus, begin_cold_start_wait};
-use crate::engine::accounting::ledger::{Command, FileReport, Import, LedgerSnapshot};
+use crate::engine::accounting::ledger::{
+    Command, FileReport, Import, LedgerSnapshot, Level, SaveStep,
+};
 use crate::engine::cluster::healing::Lease;
 use crate::events;
 use crate::kubernetes::Follows;
@@ -22,23 +25,19 @@ use crate::stop_reason::StopReason;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The pause before a failed read of the checkpoint is retried. If the cluster gave up instead, it
-/// would replace the checkpoint with its empty ledger.
+/// would lack the operators' pauses and limits.
 const RETRY_DELAY: Duration = Duration::from_secs(2);
-
-/// The margins that are subtracted from the time since a checkpoint: 2 s for the offset between two
-/// machines' clocks, and 1/1000 for the difference in their rates.
-const CLOCK_MARGIN: Duration = Duration::from_secs(2);
-const RATE_MARGIN: u32 = 1000;
-
-/// A lower bound for the time that has passed since a checkpoint was saved.
-fn downtime(label: &Label, now: Duration) -> Duration {
-    let down = now.saturating_sub(label.saved_at);
-    down.saturating_sub(CLOCK_MARGIN + down / RATE_MARGIN)
-}
 
 impl Continuity {
     /// Returns when nodes may join the ring. Never returns if consensus has stopped.
-    pub(in crate::node) async fn open_ledger(&self, consensus: &Consensus, submitter: &Submitter) {
+    ///
+    /// # Errors
+    /// When a node without peers cannot read its checkpoint.
+    pub(in crate::node) async fn open_ledger(
+        &self,
+        consensus: &Consensus,
+        submitter: &Submitter,
+    ) -> Result<(), StopReason> {
         while !has_opened(consensus) {
             // After a commit of its own, a leader has applied all that its log had.
             let leads = consensus.raft_status().is_leader;
@@ -46,12 +45,15 @@ impl Continuity {
                 && submitter.submit(&Command::Tick).await.is_ok()
                 && !has_opened(consensus)
                 && self.wait_for_lease(consensus).await
-                && Box::pin(self.fill(consensus, submitter)).await.is_ok()
             {
-                return;
+                let found = self.load().await?;
+                if Box::pin(self.fill(consensus, submitter, found)).await.is_ok() {
+                    break;
+                }
             }
             clock::sleep(POLL_INTERVAL).await;
         }
+        Ok(())
     }
 
     /// Returns whether the cluster has the Lease, or needs none. Until then, the previous holder
@@ -63,83 +65,146 @@ impl Continuity {
         clock::timeout(RETRY_DELAY, view.wait_for(|view| view.lease() == Some(own))).await.is_ok()
     }
 
+    /// Reads the checkpoint, and waits for as long as that fails. A node without peers fails on an
+    /// unreadable one instead, because the program that has started the node is waiting.
+    async fn load(&self) -> Result<Option<Decoded>, StopReason> {
+        let Some(saver) = &self.saver else { return Ok(None) };
+        let checkpoint = &saver.checkpoints.place;
+        let mut logged = None;
+        loop {
+            let error = match saver.load().await {
+                Ok(Found::Nothing) => return Ok(None),
+                Ok(Found::Valid(decoded)) => return Ok(Some(*decoded)),
+                Ok(Found::Unreadable(problem)) => {
+                    let message = format!(
+                        "{problem}; repair it, or {} to start without what it has saved",
+                        saver.removal()
+                    );
+                    if !self.has_peers {
+                        let checkpoint = checkpoint.to_string();
+                        return Err(StopReason::UnreadableCheckpoint { checkpoint, message });
+                    }
+                    message
+                }
+                Err(error) => error,
+            };
+            if logged.as_ref() != Some(&error) {
+                events::warn!(%checkpoint, %error, "the new cluster waits for its checkpoint");
+                logged = Some(error);
+            }
+            clock::sleep(RETRY_DELAY).await;
+        }
+    }
+
     /// Restores the checkpoint, and begins the cold-start wait. Fails if this node no longer leads.
-    async fn fill(&self, consensus: &Consensus, submitter: &Submitter) -> Result<(), CommitError> {
-        let follows = self.lease().and_then(|kubernetes| kubernetes.view().borrow().follows());
-        let found = match &self.saver {
-            Some(saver) => load(saver).await,
-            None => Found::Nothing,
-        };
+    async fn fill(
+        &self,
+        consensus: &Consensus,
+        submitter: &Submitter,
+        found: Option<Decoded>,
+    ) -> Result<(), CommitError> {
         // Another leader may have filled the ledger meanwhile.
         commit(consensus, submitter, Command::Tick).await?;
         if has_opened(consensus) {
             return Ok(());
         }
-        let wait = match (found, &self.saver) {
-            (Found::Valid(mut decoded), Some(saver)) => {
-                let label = decoded.label;
-                // The snapshot's ledger time would end a probation that is still needed.
-                if !(self.has_lease || label.is_final || consensus.may_grant()) {
-                    decoded.snapshot = None;
-                }
-                let is_whole = restore(saver, consensus, submitter, decoded).await?;
-                let is_last = match follows {
-                    Some(Follows::Released(cluster)) => cluster == label.cluster,
-                    Some(Follows::Nobody) => true,
-                    None => !self.has_lease,
-                };
-                // The stored checkpoint must no longer be marked as final when this cluster grants.
-                if is_whole
-                    && label.is_final
-                    && is_last
-                    && saver.save(consensus, false, TIMEOUT).await
-                {
-                    consensus.mandate().rule_out_former();
-                    label
-                        .left_out_for
-                        .saturating_sub(downtime(&label, clock::wall_now()))
-                        .min(self.cold_start_wait)
-                } else {
-                    self.cold_start_wait
-                }
-            }
-            (Found::Unreadable(problem), Some(saver)) => {
-                events::warn!("the cluster starts empty, because it cannot read its checkpoint");
-                saver.warn_of_failure(&saver.describe_unreadable(&problem));
-                self.cold_start_wait
-            }
-            _ if follows == Some(Follows::Nobody) && !self.has_restarted => {
-                events::info!("no cluster came before this one, so it does not wait");
-                Duration::ZERO
-            }
-            _ => {
-                events::info!(
-                    "the cluster is new and starts empty, because there is no checkpoint"
-                );
-                self.cold_start_wait
-            }
+        let opening = Opening { consensus, submitter, hold: self.hold };
+        let follows = self.lease().and_then(|kubernetes| kubernetes.view().borrow().follows());
+        let Some((saver, mut decoded)) = self.saver.as_ref().zip(found) else {
+            return self.start_empty(&opening, follows).await;
         };
-        if !wait.is_zero() {
-            let held = begin_cold_start_wait(submitter, wait).await;
-            held.map_err(|reason| CommitError::Stopped { reason })?;
+        let label = decoded.label;
+        if label.cluster == consensus.identity().cluster() {
+            // A previous leader of this cluster has filled the ledger, and then saved it.
+            return Ok(());
+        }
+        // The snapshot's ledger time would end a probation that is still needed.
+        if !(self.has_lease || label.is_final || consensus.may_grant()) {
+            decoded.snapshot = None;
+        }
+        if !restore(saver, consensus, submitter, decoded).await? {
+            return opening.begin_wait(Duration::MAX).await;
+        }
+        if let Some(id) = id_of(&label) {
+            opening.take_step(SaveStep::Restored(id)).await?;
+        }
+        let is_last = match follows {
+            Some(Follows::Released(cluster)) => cluster == label.cluster,
+            Some(Follows::Nobody) => true,
+            None => !self.has_lease,
+        };
+        if label.is_final && is_last {
+            opening.continue_wait(&label).await?;
+            // The stored checkpoint must no longer be marked as final when this cluster grants.
+            if saver.save(consensus, Occasion::Running(submitter)).await {
+                consensus.mandate().rule_out_former();
+                return Ok(());
+            }
+        }
+        opening.begin_wait(Duration::MAX).await?;
+        // The first save shortens the wait, so no caller is told of a longer one.
+        if self.hold.is_none() && consensus.may_grant() {
+            saver.save(consensus, Occasion::Running(submitter)).await;
         }
         Ok(())
     }
+
+    async fn start_empty(
+        &self,
+        opening: &Opening<'_>,
+        follows: Option<Follows>,
+    ) -> Result<(), CommitError> {
+        if follows == Some(Follows::Nobody) && !self.has_restarted {
+            events::info!("no cluster came before this one, so it does not wait");
+            return Ok(());
+        }
+        events::info!("the cluster is new and starts empty, because there is no checkpoint");
+        match &self.saver {
+            // Without peers, only a checkpoint tells the next node that this one has run.
+            Some(saver) if !self.has_peers && self.hold.is_none() => {
+                saver.save(opening.consensus, Occasion::Running(opening.submitter)).await;
+                Ok(())
+            }
+            _ => opening.begin_wait(Duration::MAX).await,
+        }
+    }
 }
 
-async fn load(saver: &Saver) -> Found {
-    let mut logged = None;
-    loop {
-        match saver.load().await {
-            Ok(found) => return found,
-            Err(error) if logged.as_ref() != Some(&error) => {
-                let checkpoint = &saver.checkpoints.place;
-                events::warn!(%checkpoint, %error, "the new cluster waits for its checkpoint");
-                logged = Some(error);
-            }
-            Err(_) => {}
+/// The leader of a cluster in which no node has joined the ring yet.
+struct Opening<'a> {
+    consensus: &'a Consensus,
+    submitter: &'a Submitter,
+    /// The setting `cold_start_hold`, if it is stated.
+    hold: Option<Duration>,
+}
+
+impl Opening<'_> {
+    /// Begins a cold-start wait for charges that may count for this long.
+    async fn begin_wait(&self, at_most: Duration) -> Result<(), CommitError> {
+        let at_most = at_most.min(self.hold.unwrap_or(Duration::MAX));
+        if at_most.is_zero() {
+            return Ok(());
         }
-        clock::sleep(RETRY_DELAY).await;
+        let begun = begin_cold_start_wait(self.submitter, at_most).await;
+        begun.map_err(|reason| CommitError::Stopped { reason })
+    }
+
+    /// Waits only for what a final checkpoint lacks.
+    async fn continue_wait(&self, label: &Label) -> Result<(), CommitError> {
+        if label.losses.is_empty() {
+            let downtime = Downtime::since(label).at_least;
+            return self.begin_wait(label.left_out_for.saturating_sub(downtime)).await;
+        }
+        self.begin_wait(Duration::MAX).await?;
+        self.take_step(shortened_wait(label, None)).await
+    }
+
+    /// Commits a step, unless a leader of a previous release has founded the cluster.
+    async fn take_step(&self, step: SaveStep) -> Result<(), CommitError> {
+        if self.submitter.level() < Level::of_saves() {
+            return Ok(());
+        }
+        commit(self.consensus, self.submitter, step.into()).await
     }
 }
 
@@ -151,12 +216,8 @@ async fn restore(
     decoded: Decoded,
 ) -> Result<bool, CommitError> {
     let label = decoded.label;
-    if label.cluster == consensus.identity().cluster() {
-        // A previous leader of this cluster has restored a checkpoint, and then saved this one.
-        return Ok(false);
-    }
     let checkpoint = &saver.checkpoints.place;
-    let downtime = downtime(&label, clock::wall_now());
+    let downtime = Downtime::since(&label).at_least;
     let file = saver.checkpoints.format.declaration(consensus.node());
     let new = consensus.ledger().copy();
     let stopped = |error| CommitError::Stopped { reason: StopReason::internal(error) };

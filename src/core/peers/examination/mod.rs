@@ -178,7 +178,7 @@ impl Examiner {
         // Ledger time advances only with entries, and an idle cluster writes none.
         let (stamp, applied_at) = ledger.newest_stamp();
         let now = stamp + self.clock.now().saturating_since(applied_at);
-        let ends_at = ledger.cold_start().map(ColdStart::ends_at).unwrap_or_default();
+        let ends_at = ledger.cold_start().map(ColdStart::matters_until).unwrap_or_default();
         own.wait_left_millis = millis(ends_at.saturating_since(now));
         let ring = Arc::clone(&ledger.ring().borrow());
         for silent in own.network.iter_mut().flat_map(|network| &mut network.silent_replicas) {

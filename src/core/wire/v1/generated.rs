@@ -2453,6 +2453,12 @@ pub struct ResetConnectionRequest {
 /// Response of AdminService.ResetConnection: no charge of the connection counts.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ResetConnectionResponse {}
+/// Request of AdminService.EndColdStartWait.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EndColdStartWaitRequest {}
+/// Response of AdminService.EndColdStartWait: no connection waits for a former cluster's calls.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EndColdStartWaitResponse {}
 /// Request of AdminService.PenalizeConnection.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct PenalizeConnectionRequest {
@@ -3565,6 +3571,34 @@ pub mod admin_service_client {
                 .insert(GrpcMethod::new("turnstile.v1.AdminService", "ResetConnection"));
             self.inner.unary(req, path, codec).await
         }
+        /// Ends the cold-start wait for all connections. The cluster may then grant again what a former
+        /// cluster has granted, so this is meant for a first deploy.
+        pub async fn end_cold_start_wait(
+            &mut self,
+            request: impl tonic::IntoRequest<super::EndColdStartWaitRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EndColdStartWaitResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = crate::wire::protobuf::ProtobufCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/turnstile.v1.AdminService/EndColdStartWait",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("turnstile.v1.AdminService", "EndColdStartWait"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
         /// Stops all grants for a connection for some time, such as the platform's own Retry-After. Never
         /// shortens a longer pause.
         pub async fn penalize_connection(
@@ -3903,6 +3937,15 @@ pub mod admin_service_server {
             request: tonic::Request<super::ResetConnectionRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ResetConnectionResponse>,
+            tonic::Status,
+        >;
+        /// Ends the cold-start wait for all connections. The cluster may then grant again what a former
+        /// cluster has granted, so this is meant for a first deploy.
+        async fn end_cold_start_wait(
+            &self,
+            request: tonic::Request<super::EndColdStartWaitRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EndColdStartWaitResponse>,
             tonic::Status,
         >;
         /// Stops all grants for a connection for some time, such as the platform's own Retry-After. Never
@@ -4509,6 +4552,52 @@ pub mod admin_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ResetConnectionSvc(inner);
+                        let codec = crate::wire::protobuf::ProtobufCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/turnstile.v1.AdminService/EndColdStartWait" => {
+                    #[allow(non_camel_case_types)]
+                    struct EndColdStartWaitSvc<T: AdminService>(pub Arc<T>);
+                    impl<
+                        T: AdminService,
+                    > tonic::server::UnaryService<super::EndColdStartWaitRequest>
+                    for EndColdStartWaitSvc<T> {
+                        type Response = super::EndColdStartWaitResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::EndColdStartWaitRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as AdminService>::end_cold_start_wait(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = EndColdStartWaitSvc(inner);
                         let codec = crate::wire::protobuf::ProtobufCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -3,16 +3,19 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::cold_start::ColdStart;
 use super::command::{Adjustment, ChargeStart, Demand, Reconcile, Release, SlotReturn};
 use super::level::Level;
 use super::outcome::{AdjustmentOutcome, Verdict};
 use super::permits::{End, Permits};
 use super::policies::Policies;
+use super::saves::{SaveWait, Unsaved};
+use super::waits::Waits;
 use crate::accounting::allocation::{ClientId, LeaseRound, Leases, Token};
 use crate::accounting::limiter::{
     Availability, CallsReport, Limiter, MAX_DELIVERY, RETRY_IF_IMPOSSIBLE,
 };
+#[cfg(feature = "serde")]
+use crate::base::format::Since;
 use crate::base::time::LedgerTime;
 use crate::model::calendar::Calendar;
 use crate::model::cost::{Cost, Dimension};
@@ -26,26 +29,22 @@ use crate::model::rate::{Limits, Niceness};
 pub(super) const RETRY_AFTER_EVENT: Duration = Duration::from_millis(100);
 
 /// The rules that apply to a connection in addition to the limits that its callers state.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug)]
 pub(super) struct Rules<'a> {
     /// Replaces some or all limits of callers.
     pub(super) policy: Option<&'a Policy>,
     pub(super) calendar: Option<&'a Calendar>,
-    pub(super) cold_start: Option<ColdStart>,
+    pub(super) waits: Waits<'a>,
 }
 
 impl<'a> Rules<'a> {
-    pub(super) fn of(
-        key: &ConnectionKey,
-        policies: &'a Policies,
-        cold_start: Option<ColdStart>,
-    ) -> Self {
+    pub(super) fn of(key: &ConnectionKey, policies: &'a Policies, waits: Waits<'a>) -> Self {
         let policy = policies.effective_policy(key).map(|(_, policy)| policy);
-        Self { policy, calendar: policies.calendar().map(|calendar| &**calendar), cold_start }
+        Self { policy, calendar: policies.calendar().map(|calendar| &**calendar), waits }
     }
 
     /// Whether a charge declares limits of its callers.
-    pub(super) fn keeps_stated_limits(self) -> bool {
+    pub(super) fn keeps_stated_limits(&self) -> bool {
         self.policy.is_none_or(|policy| policy.is_partial)
     }
 }
@@ -75,6 +74,9 @@ pub(super) struct Account {
     /// The account's position in the order of expiry. It is never later than the time when the
     /// account expires.
     pub(super) listed_at: LedgerTime,
+    /// `None` until a long limit is charged in a cluster whose checkpoints state a lead.
+    #[cfg_attr(feature = "serde", serde(with = "Since::<20>"))]
+    pub(super) unsaved: Option<Box<Unsaved>>,
 }
 
 impl Account {
@@ -104,7 +106,7 @@ impl Account {
         &mut self,
         owner: Incarnation,
         demand: &Demand,
-        rules: Rules<'_>,
+        rules: &mut Rules<'_>,
         stamp: LedgerTime,
     ) -> Verdict {
         if let Err(at) = self.prepare(&demand.limits, rules, stamp) {
@@ -115,7 +117,7 @@ impl Account {
         if self.limiter.limits_concurrency() {
             return Verdict::NotBefore { stamp, at: stamp + RETRY_AFTER_EVENT };
         }
-        if let Some(at) = self.capacity_at(stamp, demand.least, demand.class) {
+        if let Some(at) = self.capacity_at(&rules.waits, stamp, demand.least, demand.class) {
             return Verdict::NotBefore { stamp, at };
         }
         if rules.keeps_stated_limits()
@@ -123,9 +125,20 @@ impl Account {
         {
             return Verdict::NotBefore { stamp, at };
         }
-        let cost = demand.most.min(self.limiter.available_for(stamp, demand.class));
+        let available = self.limiter.available_for(stamp, demand.class);
+        let beside_losses = rules.waits.available(&self.limiter, stamp, demand.class);
+        let fitting = demand.most.min(available).min(beside_losses);
+        let allowance = self.allowance(rules.waits.saves, stamp);
+        if !demand.least.fits_in(allowance) {
+            return match self.announce(rules.waits.saves, stamp, fitting) {
+                SaveWait::Brief => Verdict::AwaitsSave(stamp),
+                SaveWait::Overdue { retry_at } => Verdict::NotBefore { stamp, at: retry_at },
+            };
+        }
+        let cost = fitting.min(allowance);
         debug_assert!(cost.fits_in(demand.most), "a charge never exceeds its demand");
         self.commit(owner, Charge { stamp, delivery: demand.delivery }, cost);
+        self.count_unsaved(rules.waits.saves, stamp, cost);
         Verdict::Charged { stamp, cost }
     }
 
@@ -135,21 +148,22 @@ impl Account {
     pub(super) fn prepare(
         &mut self,
         limits: &Limits,
-        Rules { policy, calendar, cold_start }: Rules<'_>,
+        rules: &mut Rules<'_>,
         stamp: LedgerTime,
     ) -> Result<(), LedgerTime> {
         if let Some(leases) = &mut self.leases {
             leases.end_expired(stamp, &mut self.limiter);
         }
-        self.limiter.prepare_under(policy, limits, stamp)?;
-        if let Some(calendar) = calendar {
+        self.limiter.prepare_under(rules.policy, limits, stamp)?;
+        if let Some(calendar) = rules.calendar {
             self.limiter.follow(calendar);
         }
-        if let Some(cold_start) = cold_start {
-            self.limiter.pause(cold_start.until(&self.limiter));
-        }
+        let held_until = rules.waits.hold(&mut self.limiter, stamp);
         if self.limiter.lacks_period(stamp) {
             return Err(stamp + RETRY_AFTER_EVENT);
+        }
+        if let Some(until) = held_until {
+            return Err(until);
         }
         // A stamp identifies one charge. An entry has two demands for a connection only if a shard
         // has crashed and its successor has proposed again.
@@ -163,12 +177,13 @@ impl Account {
     #[inline]
     pub(super) fn capacity_at(
         &self,
+        waits: &Waits<'_>,
         stamp: LedgerTime,
         cost: Cost,
         class: Niceness,
     ) -> Option<LedgerTime> {
         match self.limiter.check_for(stamp, cost, class) {
-            Availability::Ready => None,
+            Availability::Ready => waits.capacity_at(&self.limiter, stamp, cost, class),
             Availability::NotBefore(at) => Some(at),
             Availability::Never => Some(stamp + RETRY_IF_IMPOSSIBLE),
         }
@@ -220,14 +235,12 @@ impl Account {
         round: &LeaseRound,
         policy: Option<&Limits>,
         stamp: LedgerTime,
-        cold_start: Option<ColdStart>,
+        waits: &mut Waits<'_>,
     ) -> Verdict {
         if let Some(policy) = policy {
             self.limiter.replace_limits(policy, stamp);
         }
-        if let Some(cold_start) = cold_start {
-            self.limiter.pause(cold_start.until(&self.limiter));
-        }
+        waits.hold_leases(&mut self.limiter, stamp);
         let leases = self.leases.get_or_insert_default();
         let shares = leases.change(stamp, &mut self.limiter, round, policy.is_some());
         if leases.is_empty() {
@@ -376,6 +389,7 @@ impl Account {
         self.limiter.bytes()
             + self.permits.as_ref().map_or(0, |permits| permits.bytes())
             + self.leases.as_ref().map_or(0, |leases| leases.bytes())
+            + self.unsaved.as_ref().map_or(0, |_| size_of::<Unsaved>())
     }
 
     /// When the record of the connection can be deleted.

@@ -2,6 +2,7 @@
 
 use super::account::Rules;
 use super::steps::BatchProgress;
+use super::waits::Waits;
 use super::{
     Action, Adjustment, AdjustmentOutcome, Batch, CommandOutcome, Ledger, Level, Proposal, Verdict,
 };
@@ -75,7 +76,6 @@ impl Ledger {
             return Verdict::Moved { epoch: self.epoch };
         }
         let stamp = self.now;
-        let cold_start = self.cold_start;
         if renews_lost_hold {
             return Verdict::Adjusted { stamp, adjusted: AdjustmentOutcome::Unknown };
         }
@@ -89,7 +89,8 @@ impl Ledger {
             Action::Slots { returns, starts, demand, reports } => {
                 account.report(owner, returns, starts, reports, stamp);
                 demand.as_ref().map_or(Verdict::Done { stamp }, |demand| {
-                    let rules = Rules::of(&proposal.key, &self.policies, cold_start);
+                    let waits = Waits::new(&mut self.cold_start, &mut self.saves, self.level);
+                    let rules = &mut Rules::of(&proposal.key, &self.policies, waits);
                     account.charge(owner, demand, rules, stamp)
                 })
             }
@@ -97,11 +98,16 @@ impl Ledger {
                 if let Some(calendar) = self.policies.calendar() {
                     account.limiter.follow(calendar);
                 }
-                Verdict::Adjusted { stamp, adjusted: account.adjust(adjustment, stamp) }
+                let adjusted = account.adjust(adjustment, stamp);
+                if let AdjustmentOutcome::Reconciled { overage, .. } = adjusted {
+                    account.count_unsaved(&self.saves, stamp, overage);
+                }
+                Verdict::Adjusted { stamp, adjusted }
             }
             Action::Lease(round) => {
                 let policy = self.policies.effective_limits(&proposal.key);
-                account.lease(round, policy.map(|(_, limits)| limits), stamp, cold_start)
+                let waits = &mut Waits::new(&mut self.cold_start, &mut self.saves, self.level);
+                account.lease(round, policy.map(|(_, limits)| limits), stamp, waits)
             }
             Action::Scoped(slots) => {
                 self.heap_bytes += account.heap_bytes();

@@ -10,6 +10,7 @@ use super::files::FileReport;
 use super::import::Import;
 use super::level::{Level, UnknownLevel};
 use super::restore::Restore;
+use super::saves::SaveStep;
 use super::scoped::ScopedSlots;
 use super::upstreams::{RegisteredUpstream, UpstreamName};
 use crate::accounting::allocation::{LeaseRound, ResourceSettings};
@@ -171,6 +172,21 @@ pub enum Command {
         )
     )]
     Calendar(Calendar),
+    /// Records a step of saving a checkpoint, or changes the cold-start wait.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<20>::variant",
+            deserialize_with = "Since::<20>::deserialize"
+        )
+    )]
+    Save(Box<SaveStep>),
+}
+
+impl From<SaveStep> for Command {
+    fn from(step: SaveStep) -> Self {
+        Self::Save(Box::new(step))
+    }
 }
 
 impl Command {

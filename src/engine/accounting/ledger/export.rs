@@ -170,8 +170,8 @@ impl LedgerSnapshot {
     fn pauses(&self, key: &ConnectionKey, account: &Account) -> impl Iterator<Item = StateEntry> {
         let now = self.head.now;
         let declared = self.head.declared.pause(key);
-        // The cold-start wait also pauses the limiter. That pause is not exported, because the next
-        // cluster has its own wait.
+        // At previous levels, the cold-start wait pauses the limiter. That pause is not exported,
+        // because the next cluster has its own wait.
         let held_until = self.head.cold_start.map(|cold_start| cold_start.until(&account.limiter));
         let others = declared
             .map_or(account.limiter.paused_until(now), |pause| Some(pause.others_until))

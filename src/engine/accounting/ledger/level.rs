@@ -123,6 +123,13 @@ impl Level {
         Self::of(Format::new(20))
     }
 
+    /// The level from which the ledger bounds what its checkpoint lacks, and from which a
+    /// cold-start wait covers every window and can be ended.
+    #[must_use]
+    pub fn of_saves() -> Self {
+        Self::of(Format::new(20))
+    }
+
     /// The level with this number, but at least [`Level::FIRST`].
     #[must_use]
     pub fn new(number: u32) -> Self {

@@ -48,11 +48,13 @@ mod policies;
 mod reach;
 mod restore;
 mod resumption;
+mod saves;
 mod scoped;
 mod setting;
 mod snapshot;
 mod steps;
 mod upstreams;
+mod waits;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -72,6 +74,7 @@ pub use self::policies::{ListedPolicy, MAX_POLICIES, MAX_RESOURCES, Policies};
 pub use self::reach::Reach;
 pub use self::restore::Restore;
 pub use self::resumption::Extent;
+pub use self::saves::{Lead, SaveId, SaveStep, Saves};
 pub use self::scoped::{Charged, ScopeSlots, ScopedCall, ScopedSlots, ScopedVerdict};
 pub use self::setting::{Fingerprint, Setting, Subject};
 pub use self::snapshot::{LedgerSnapshot, SnapshotChunk};
@@ -128,6 +131,7 @@ pub struct Ledger {
     heap_bytes: usize,
     /// `None` as soon as the cold-start wait has ended.
     cold_start: Option<ColdStart>,
+    saves: Saves,
     policies: Policies,
     upstreams: RegisteredUpstreams,
     /// The settings files of the nodes, and what they have set.
@@ -227,6 +231,7 @@ impl Ledger {
                 CommandOutcome::Ticked
             }
             Command::Import(import) => CommandOutcome::Merged(self.import(index, import)),
+            Command::Save(step) => self.take_save_step(index, step),
         })
     }
 
@@ -258,7 +263,10 @@ impl Ledger {
 
     /// Begins a cold-start wait, unless the current wait ends later.
     fn begin_cold_start_wait(&mut self, at_most: Duration) -> CommandOutcome {
-        let cold_start = ColdStart::new(self.now, at_most);
+        if self.saves.has_lead() {
+            self.charge_announced();
+        }
+        let cold_start = ColdStart::new(self.now, at_most, self.level);
         if self.cold_start.is_none_or(|previous| previous.ends_at() <= cold_start.ends_at()) {
             self.cold_start = Some(cold_start);
         }
@@ -267,7 +275,7 @@ impl Ledger {
 
     /// Deletes expired accounts, in order of expiry, and a cold-start wait that has ended.
     fn prune(&mut self, at_most: usize) {
-        self.cold_start = self.cold_start.filter(|cold_start| cold_start.ends_at() > self.now);
+        self.cold_start.take_if(|cold_start| cold_start.is_over(self.now));
         for _ in 0..at_most {
             if !self.has_expired() {
                 break;

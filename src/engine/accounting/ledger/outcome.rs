@@ -94,6 +94,15 @@ pub enum CommandOutcome {
         )
     )]
     Merged(Merged),
+    /// The stamp of the command, and the stamp before which all entries are in the checkpoint.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<20>::variant",
+            deserialize_with = "Since::<20>::deserialize"
+        )
+    )]
+    Saves((LedgerTime, LedgerTime)),
 }
 
 /// The result of merging the settings of a file or an import.
@@ -165,6 +174,15 @@ pub enum Verdict {
         )
     )]
     Scoped(Box<ScopedVerdict>),
+    /// Nothing was charged at this stamp. There is capacity, but a checkpoint must be saved first.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<20>::variant",
+            deserialize_with = "Since::<20>::deserialize"
+        )
+    )]
+    AwaitsSave(LedgerTime),
 }
 
 impl Verdict {

@@ -9,6 +9,7 @@ use crate::accounting::allocation::ResourceSettings;
 #[cfg(feature = "serde")]
 use crate::base::format::Since;
 use crate::base::persistent_map::PersistentMap;
+use crate::base::time::LedgerTime;
 use crate::model::calendar::Calendar;
 use crate::model::grant::LogIndex;
 use crate::model::key::ConnectionKey;
@@ -26,8 +27,14 @@ pub const MAX_RESOURCES: usize = 10_000;
 /// changes since it last read the policies.
 const MAX_REPAUSED: usize = 20_000;
 
-type Stored =
-    (LogIndex, Vec<ListedPolicy>, Vec<(ConnectionKey, ResourceSettings)>, Repaused, Dated);
+type Stored = (
+    LogIndex,
+    Vec<ListedPolicy>,
+    Vec<(ConnectionKey, ResourceSettings)>,
+    Repaused,
+    Dated,
+    Reopened,
+);
 
 /// A pattern with its policy, as nodes store and send it. The layout extends that of a pair, which
 /// formats before 20 have in its place.
@@ -67,6 +74,9 @@ struct Repaused(
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(transparent))]
 struct Dated(#[cfg_attr(feature = "serde", serde(with = "Since::<13>"))] Option<Arc<Calendar>>);
 
+#[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(transparent))]
+struct Reopened(#[cfg_attr(feature = "serde", serde(with = "Since::<20>"))] LedgerTime);
+
 /// All policies, by pattern. Clones share their memory.
 #[derive(Debug, Clone, Default, PartialEq)]
 #[cfg_attr(
@@ -93,6 +103,8 @@ pub struct Policies {
     repaused: PersistentMap<ConnectionKey, LogIndex>,
     /// `None` until a calendar quota is used.
     calendar: Option<Arc<Calendar>>,
+    /// When the cold-start wait was last ended or shortened.
+    reopened_at: LedgerTime,
 }
 
 impl Eq for Policies {}
@@ -159,6 +171,17 @@ impl Policies {
     pub(super) fn change_calendar(&mut self, at: LogIndex, change: &Calendar) {
         self.changed_at = at;
         Arc::make_mut(self.calendar.get_or_insert_default()).apply(change);
+    }
+
+    /// When the cold-start wait was last ended or shortened. Earlier refusals no longer hold.
+    #[must_use]
+    pub const fn reopened_at(&self) -> LedgerTime {
+        self.reopened_at
+    }
+
+    pub(super) const fn reopen(&mut self, at: LogIndex, stamp: LedgerTime) {
+        self.changed_at = at;
+        self.reopened_at = stamp;
     }
 
     /// How clients share a connection, if that is set.
@@ -349,8 +372,15 @@ impl Ledger {
 
 impl From<Stored> for Policies {
     fn from(stored: Stored) -> Self {
-        let (changed_at, all, resources, Repaused(repaused), Dated(calendar)) = stored;
-        let mut policies = Self { changed_at, calendar, ..Self::default() };
+        let (
+            changed_at,
+            all,
+            resources,
+            Repaused(repaused),
+            Dated(calendar),
+            Reopened(reopened_at),
+        ) = stored;
+        let mut policies = Self { changed_at, calendar, reopened_at, ..Self::default() };
         for (key, at) in repaused {
             policies.repaused.insert(key, at);
         }
@@ -373,7 +403,8 @@ impl From<Policies> for Stored {
         let repaused = policies.repaused.iter().map(|(key, at)| (key.clone(), **at));
         let repaused = Repaused(repaused.collect());
         let calendar = Dated(policies.calendar.clone());
-        (policies.changed_at, all.collect(), resources.collect(), repaused, calendar)
+        let reopened = Reopened(policies.reopened_at);
+        (policies.changed_at, all.collect(), resources.collect(), repaused, calendar, reopened)
     }
 }
 

@@ -7,6 +7,8 @@
 //! scope without capacity refuses only its own calls, and no call of a scope overtakes another.
 
 use super::account::{Account, RETRY_AFTER_EVENT, Rules};
+use super::saves::SaveWait;
+use super::waits::Waits;
 use super::{ChargeStart, Demand, Ledger, SlotReturn};
 use crate::accounting::limiter::{Budgets, CallsReport};
 use crate::base::fault::Fault;
@@ -84,6 +86,9 @@ pub struct ScopedVerdict {
     pub connection: Charged,
     /// What each scope of the proposal was charged.
     pub scopes: Vec<Charged>,
+    /// Whether a call that has capacity was refused, because a checkpoint must be saved first.
+    #[cfg_attr(feature = "serde", serde(with = "Since::<20>"))]
+    pub awaits_save: bool,
 }
 
 /// What a connection or a scope was charged.
@@ -105,6 +110,10 @@ struct Tally {
     capacity: Cost,
     /// The capacity for a call that is charged alone, if a limit follows its platform.
     alone: Option<Cost>,
+    /// The most that may be charged without a further save.
+    allowance: Cost,
+    /// The cost of all calls, whether or not they fit.
+    demanded: Cost,
     taken: Cost,
     free_concurrency_slots: usize,
     calls: usize,
@@ -117,8 +126,8 @@ struct Tally {
 impl Tally {
     fn has_capacity(&mut self, cost: Cost) -> bool {
         let capacity = self.alone.filter(|_| self.calls == 0).unwrap_or(self.capacity);
-        let fits =
-            self.calls < self.free_concurrency_slots && (self.taken + cost).fits_in(capacity);
+        let fits = self.calls < self.free_concurrency_slots
+            && (self.taken + cost).fits_in(capacity.min(self.allowance));
         if self.closed_until.is_some() || !fits {
             self.refused.get_or_insert(cost);
         }
@@ -179,10 +188,15 @@ impl Ledger {
         debug_assert!(connection.is_within_capacity(), "the counted calls fit into the connection");
         let delivery = demand.as_ref().map(|demand| demand.delivery).unwrap_or_default();
         let charge = Charge { stamp: self.now, delivery };
-        let connection = self.settle(owner, &own, &connection, charge);
-        let scopes = parts.iter().zip(&tallies);
-        let scopes = scopes.map(|(part, tally)| self.settle(owner, part, tally, charge)).collect();
-        ScopedVerdict { stamp: self.now, connection, scopes }
+        let mut awaits_save = false;
+        let mut settle = |part, tally| {
+            let (charged, wait) = self.settle(owner, part, tally, charge);
+            awaits_save |= wait == Some(SaveWait::Brief);
+            charged
+        };
+        let connection = settle(&own, &connection);
+        let scopes = parts.iter().zip(&tallies).map(|(part, tally)| settle(part, tally)).collect();
+        ScopedVerdict { stamp: self.now, connection, scopes, awaits_save }
     }
 
     /// Applies the returns, reports and budgets of an account, and finds the account's capacity.
@@ -192,27 +206,39 @@ impl Ledger {
             account.report(owner, part.returns, part.starts, part.reports, stamp);
             let prepare = |(limits, _)| account.prepare(limits, rules, stamp).err();
             let closed_until = part.demand.and_then(prepare);
+            let allowance = account.allowance(rules.waits.saves, stamp);
             let limiter = &mut account.limiter;
             for (limit, budget) in part.budgets {
                 limiter.set_budget(limit, budget, stamp);
             }
             let Some((_, class)) = part.demand else { return Tally::default() };
-            let capacity = limiter.available_for(stamp, class);
+            let beside_losses = rules.waits.available(limiter, stamp, class);
+            let capacity = limiter.available_for(stamp, class).min(beside_losses);
             let alone = limiter.is_following().then(|| limiter.available_alone(stamp, class));
+            let alone = alone.map(|alone| alone.min(beside_losses));
             let free_concurrency_slots = limiter.free_concurrency_slots(stamp, class);
-            Tally { capacity, alone, free_concurrency_slots, closed_until, ..Tally::default() }
+            Tally {
+                capacity,
+                alone,
+                allowance,
+                free_concurrency_slots,
+                closed_until,
+                ..Tally::default()
+            }
         })
     }
 
-    /// Charges an account the cost of its counted calls.
+    /// Charges an account the cost of its counted calls, and announces the other calls if they only
+    /// lack a save.
     fn settle(
         &mut self,
         owner: Incarnation,
         part: &Part<'_>,
         tally: &Tally,
         charge: Charge,
-    ) -> Charged {
-        let Some((limits, class)) = part.demand else { return Charged::default() };
+    ) -> (Charged, Option<SaveWait>) {
+        let Some((limits, class)) = part.demand else { return Default::default() };
+        let mut save_wait = None;
         let cost = tally.taken;
         let mut concurrency_slots = None;
         let mut is_violated = false;
@@ -223,6 +249,7 @@ impl Ledger {
                     account.limiter.declare_under(rules.policy, limits, charge.stamp).ok();
                 }
                 account.commit(owner, charge, cost);
+                account.count_unsaved(rules.waits.saves, charge.stamp, cost);
                 let count = u32::try_from(tally.calls).unwrap_or(u32::MAX);
                 concurrency_slots =
                     account.limiter.lease().map(|lease| ConcurrencySlots { count, lease });
@@ -234,21 +261,35 @@ impl Ledger {
             let refused = tally.refused?;
             let concurrency_slot_at = (tally.calls >= tally.free_concurrency_slots)
                 .then(|| charge.stamp + RETRY_AFTER_EVENT);
-            tally.closed_until.or_else(|| {
-                account.capacity_at(charge.stamp, refused, class).max(concurrency_slot_at)
-            })
+            let not_before = tally.closed_until.or_else(|| {
+                let capacity_at = account.capacity_at(&rules.waits, charge.stamp, refused, class);
+                capacity_at.max(concurrency_slot_at)
+            });
+            if not_before.is_some() || (cost + refused).fits_in(tally.allowance) {
+                return not_before;
+            }
+            // The limits must last until the next checkpoint counts the announcement in them.
+            if rules.keeps_stated_limits() {
+                account.limiter.declare_under(rules.policy, limits, charge.stamp).ok();
+            }
+            let rest = (tally.demanded.min(tally.capacity) - cost).max(refused);
+            match save_wait.insert(account.announce(rules.waits.saves, charge.stamp, rest)) {
+                SaveWait::Brief => None,
+                SaveWait::Overdue { retry_at } => Some(*retry_at),
+            }
         });
         self.limit_violations += u64::from(is_violated);
-        Charged { cost, not_before, concurrency_slots }
+        (Charged { cost, not_before, concurrency_slots }, save_wait)
     }
 
     /// Changes an account. `change` also gets the account's rules.
-    fn change_account<T>(
+    pub(super) fn change_account<T>(
         &mut self,
         key: &ConnectionKey,
-        change: impl FnOnce(&mut Account, Rules<'_>) -> T,
+        change: impl FnOnce(&mut Account, &mut Rules<'_>) -> T,
     ) -> T {
-        let rules = Rules::of(key, &self.policies, self.cold_start);
+        let waits = Waits::new(&mut self.cold_start, &mut self.saves, self.level);
+        let rules = &mut Rules::of(key, &self.policies, waits);
         let account = self.accounts.get_or_default(key);
         account.follow_level(self.level);
         self.heap_bytes -= account.heap_bytes();
@@ -261,6 +302,14 @@ impl Ledger {
 
 /// Adds each call to the connection and to all of the call's scopes, if all of these have capacity.
 fn count(calls: &[ScopedCall], connection: &mut Tally, scopes: &mut [Tally]) {
+    for call in calls {
+        connection.demanded = connection.demanded + call.cost;
+        for &(position, units) in &call.scopes {
+            if let Some(tally) = scopes.get_mut(position) {
+                tally.demanded = tally.demanded + call.cost.with(Dimension::Units, units);
+            }
+        }
+    }
     for call in calls {
         let in_scope = |units| call.cost.with(Dimension::Units, units);
         let is_allowed = call.scopes.iter().all(|&(position, units)| {

@@ -12,7 +12,7 @@ use super::cold_start::ColdStart;
 use super::declared::Declared;
 use super::import::Imported;
 use super::upstreams::{RegisteredUpstreams, UpstreamChanges};
-use super::{BYTES_PER_ACCOUNT, Ledger, Level, Member, Policies, build_ring};
+use super::{BYTES_PER_ACCOUNT, Ledger, Level, Member, Policies, Saves, build_ring};
 #[cfg(feature = "serde")]
 use crate::base::format::Since;
 use crate::base::ignored::IgnoredReading;
@@ -51,6 +51,8 @@ pub(super) struct Head {
     pub(super) imported: Arc<Imported>,
     #[cfg_attr(feature = "serde", serde(with = "Since::<18>"))]
     departed: Vec<Member>,
+    #[cfg_attr(feature = "serde", serde(with = "Since::<20>"))]
+    pub(super) saves: Saves,
 }
 
 /// One part of a snapshot.
@@ -91,6 +93,7 @@ impl Ledger {
             declared,
             imported,
             departed: self.departed.clone(),
+            saves: self.saves,
         };
         let upstreams = self.upstreams.clone();
         let accounts = self.accounts.clone();
@@ -110,6 +113,7 @@ impl Ledger {
             declared: self.declared,
             imported: self.imported,
             departed: self.departed,
+            saves: self.saves,
         } = head;
     }
 }
@@ -200,6 +204,7 @@ impl LedgerSnapshot {
             declared,
             imported,
             departed,
+            saves,
         } = head;
         let mut heap_bytes = 0;
         let mut expiries = Vec::with_capacity(accounts.len());
@@ -221,6 +226,7 @@ impl LedgerSnapshot {
             declared,
             imported,
             departed,
+            saves,
             limit_violations,
             heap_bytes,
             expiries,

@@ -50,23 +50,27 @@ impl Limiter {
     /// When every charge has expired that was made by `lost_at` and is missing from this limiter.
     #[must_use]
     pub fn outlasts_loss_at(&self, lost_at: LedgerTime) -> LedgerTime {
-        let until = |entry: &LimitEntry| {
-            let limit = entry.limit;
-            let longest =
-                lost_at + (limit.charge_ahead_time() + limit.delivery_bound() + limit.span());
-            let (LimitState::Quota(quota), true) = (&entry.state, self.has_newest_rules) else {
-                return longest;
-            };
-            // A quota without bounds can't be charged anyway.
-            let Some(Bounds { opened_at, next_at, .. }) = quota.bounds() else { return lost_at };
-            let began_at = opened_at.max(next_at.saturating_sub(limit.span()));
-            if began_at > lost_at + limit.guard() + OVERLAP {
-                lost_at
-            } else {
-                longest.min(next_at)
-            }
-        };
+        let until = |entry| self.outlasts_loss(entry, lost_at, Duration::ZERO);
         self.entries.iter().map(until).max().unwrap_or(lost_at)
+    }
+
+    /// When a charge has left a limit that was made at least `age` before `at`.
+    pub(super) fn outlasts_loss(
+        &self,
+        entry: &LimitEntry,
+        at: LedgerTime,
+        age: Duration,
+    ) -> LedgerTime {
+        let limit = entry.limit;
+        let counts_for = limit.charge_ahead_time() + limit.delivery_bound() + limit.span();
+        let longest = at + counts_for.saturating_sub(age);
+        let (LimitState::Quota(quota), true) = (&entry.state, self.has_newest_rules) else {
+            return longest;
+        };
+        // A quota without bounds can't be charged anyway.
+        let Some(Bounds { opened_at, next_at, .. }) = quota.bounds() else { return at };
+        let began_at = opened_at.max(next_at.saturating_sub(limit.span()));
+        if began_at + age > at + limit.guard() + OVERLAP { at } else { longest.min(next_at) }
     }
 
     /// The time in which `limit` frees capacity for `amount`, at an even pace.

@@ -116,6 +116,7 @@ impl<T> LoadedConnection<T> {
         }
         self.policies_at = policies.changed_at();
         self.throttle.set_calendar(policies.calendar());
+        self.throttle.reopen(policies.reopened_at());
         self.throttle.apply_scope_policies(now, key, policies);
         let policy = policies.effective_policy(key).map(|(_, policy)| policy);
         if self.throttle.policy() != policy {

@@ -221,6 +221,7 @@ impl<T: ReplyChannel> Shard<T> {
             match &verdict {
                 Verdict::Charged { stamp, .. }
                 | Verdict::NotBefore { stamp, .. }
+                | Verdict::AwaitsSave(stamp)
                 | Verdict::Done { stamp }
                 | Verdict::Adjusted { stamp, .. }
                 | Verdict::Leased { stamp, .. } => {
@@ -403,8 +404,10 @@ impl<T: ReplyChannel> Shard<T> {
         for pattern in policies.changed_since(&previous) {
             self.sweeps.policy_changed(&pattern.without_scope());
         }
-        if policies.calendar() != previous.calendar() {
-            self.sweeps.calendar_changed(self.connections.waiting());
+        if policies.calendar() != previous.calendar()
+            || policies.reopened_at() != previous.reopened_at()
+        {
+            self.sweeps.all_changed(self.connections.waiting());
         }
         let now = self.ledger_clock.now(local);
         let loaded = |key: &&ConnectionKey| self.connections.get(&key.without_scope()).is_some();

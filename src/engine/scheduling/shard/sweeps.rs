@@ -13,8 +13,9 @@ use crate::model::pattern::LimitPattern;
 pub(super) struct Sweeps {
     /// The sweeps through the waiting connections, one for each pattern with a changed policy.
     policies: BTreeMap<LimitPattern, ConnectionKey>,
-    /// The sweep through all waiting connections, because the calendar has changed.
-    calendar: Option<ConnectionKey>,
+    /// The sweep through all waiting connections, because the calendar or the cold-start wait has
+    /// changed.
+    all: Option<ConnectionKey>,
     /// The sweep through the connections with suspended requests.
     suspended: Option<ConnectionKey>,
     /// Whether the suspended requests need another sweep. The current sweep ends first, or its last
@@ -25,7 +26,7 @@ pub(super) struct Sweeps {
 impl Sweeps {
     pub(super) fn are_running(&self) -> bool {
         !self.policies.is_empty()
-            || self.calendar.is_some()
+            || self.all.is_some()
             || self.suspended.is_some()
             || self.has_session_returned
     }
@@ -34,8 +35,8 @@ impl Sweeps {
         self.policies.insert(pattern.clone(), pattern.range_start());
     }
 
-    pub(super) fn calendar_changed(&mut self, waiting: &BTreeSet<ConnectionKey>) {
-        self.calendar = waiting.first().cloned();
+    pub(super) fn all_changed(&mut self, waiting: &BTreeSet<ConnectionKey>) {
+        self.all = waiting.first().cloned();
     }
 
     pub(super) const fn session_returned(&mut self) {
@@ -53,9 +54,9 @@ impl Sweeps {
         if *left == 0 {
             return None;
         }
-        if let Some(first) = self.calendar.take() {
+        if let Some(first) = self.all.take() {
             let (keys, next) = split_step(waiting.range(first..), *left);
-            self.calendar = next;
+            self.all = next;
             *left -= keys.len().max(1);
             return Some(keys);
         }

@@ -140,7 +140,7 @@ impl Cause {
             left: (end < LedgerTime::END).then(|| end.saturating_since(now)),
             ..Self::of(kind)
         };
-        // The ledger enforces a cold-start wait as a pause, which a mirror may have copied.
+        // At previous levels the cold-start wait is a pause, which a mirror may have copied.
         let cold_until =
             cold_start.map(|cold_start| cold_start.until(limiter)).filter(|end| *end > now);
         if let Some(end) = limiter.paused_until(now).filter(|end| Some(*end) > cold_until) {
@@ -158,9 +158,11 @@ impl Cause {
         let full = |niceness| limiter.blocking_limit_for(now, cost, niceness);
         let pacing = || mirror.pacing_limit(now, niceness).map(|limit| by(CauseKind::Pace, limit));
         let exhausted = || mirror.exhausted_limit(now, cost, niceness);
+        let lost = || cold_start?.capacity_at(limiter, now, cost, niceness);
         (full(Niceness::URGENT).map(|limit| by(CauseKind::Limit, limit)))
             .or_else(|| full(niceness).map(|limit| by(CauseKind::Reserve, limit)))
             .or_else(|| exhausted().map(|limit| by(CauseKind::Budget, limit)))
+            .or_else(|| lost().map(|end| until(CauseKind::ColdStart, end)))
             .or_else(pacing)
             .unwrap_or(Self::of(CauseKind::Queue))
     }

@@ -37,6 +37,9 @@ pub(super) fn next_demand<T>(
     effects: &mut Vec<Effect<T>>,
     workers: &impl Workers<T>,
 ) -> NextDemand {
+    if now.ledger < supply.awaits_save_until() {
+        return NextDemand { demand: None, prefetched_until: None };
+    }
     let mirror = supply.mirror_mut();
     waiting.refuse_oversized_head(mirror.limiter(), effects);
     // Absent waiters further behind are found when the slots are assigned.

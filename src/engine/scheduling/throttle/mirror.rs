@@ -47,7 +47,7 @@ pub(super) struct Mirror {
     refused_class: Niceness,
     /// When the ledger last got capacity other than by the passing of time.
     freed_at: Option<LedgerTime>,
-    /// The stamp at which the ledger last ended a pause.
+    /// The stamp at which the ledger last ended a pause, or changed the cold-start wait.
     resumed_at: LedgerTime,
 }
 
@@ -235,6 +235,17 @@ impl Mirror {
         self.apply_calendar();
         self.forget_refusal();
         true
+    }
+
+    /// Forgets the refusals from before a change of the cold-start wait at `stamp`. Returns whether
+    /// that change is new.
+    pub(super) fn reopen(&mut self, stamp: LedgerTime) -> bool {
+        let is_new = stamp > self.resumed_at;
+        if is_new {
+            self.resumed_at = stamp;
+            self.forget_refusal();
+        }
+        is_new
     }
 
     #[inline]

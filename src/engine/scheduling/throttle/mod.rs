@@ -185,6 +185,12 @@ impl<T> Throttle<T> {
         self.supply.mirror_mut().set_calendar(calendar);
     }
 
+    /// Forgets a refusal by a cold-start wait that has changed at `stamp`. Call [`Throttle::poll`]
+    /// next.
+    pub fn reopen(&mut self, stamp: LedgerTime) {
+        self.supply.mirror_mut().reopen(stamp);
+    }
+
     /// Starts a failover grace, unless one is running. Call this when a waiter returns from another
     /// owner, because older waiters may follow and must be queued before anything is granted.
     pub fn begin_failover_grace(&mut self, grace: FailoverGrace) {
@@ -469,6 +475,10 @@ impl<T> Throttle<T> {
         } else if let Some(first) = self.queue().first() {
             let ready_at = self.waiting.forecast(now, &self.supply).ready_at(first);
             let ready_at = ready_at.max(self.supply.slow_share().not_before());
+            // Tries that have arrived during the wait for a save are answered at its end.
+            let ready_at = Some(self.supply.awaits_save_until())
+                .filter(|until| *until > now.ledger)
+                .unwrap_or(ready_at);
             (Some(now.local_time_of(ready_at)), self.supply.prefetched().end_at())
         } else if !self.supply.prefetched().is_empty() {
             // The connection cannot become idle before its prefetched slots are returned, and that

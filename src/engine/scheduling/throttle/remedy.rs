@@ -34,7 +34,7 @@ impl Cause {
                     .to_owned()
             }
             (CauseKind::ColdStart, ..) => {
-                "the nodes' setting cold_start_hold bounds the wait".to_owned()
+                format!("if no cluster has used the limit, `turnstile end-wait{at}` ends the wait")
             }
             (CauseKind::Pause, ..) => format!("`turnstile resume {subject}{at}` ends the pause"),
             (CauseKind::SilentCaller, ..) => {

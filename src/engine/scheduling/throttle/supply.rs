@@ -29,6 +29,9 @@ use crate::model::hold::HoldId;
 use crate::model::policy::Policy;
 use crate::model::rate::{Limits, Niceness};
 
+/// How soon a demand that waits for a save is proposed again.
+pub(super) const SAVE_POLL_INTERVAL: Duration = Duration::from_millis(20);
+
 /// The slots of one connection, from their demand until their calls have started.
 #[derive(Debug)]
 pub(super) struct SlotSupply {
@@ -40,6 +43,9 @@ pub(super) struct SlotSupply {
     slow_share: SlowShare,
     /// Whether the limits were lightly used after the last charge.
     is_lightly_used: bool,
+    /// Nothing is demanded before this time, because the ledger waits for a save. Unlike a refusal,
+    /// this turns no try away.
+    awaits_save_until: LedgerTime,
 }
 
 impl SlotSupply {
@@ -52,6 +58,7 @@ impl SlotSupply {
             returns: Returns::default(),
             slow_share: SlowShare::default(),
             is_lightly_used: true,
+            awaits_save_until: LedgerTime::ZERO,
         }
     }
 
@@ -198,6 +205,7 @@ impl SlotSupply {
                 return Some(slots);
             }
             Verdict::NotBefore { stamp, at } => self.refused(&in_flight, stamp, at),
+            Verdict::AwaitsSave(stamp) => self.awaits_save_until = stamp + SAVE_POLL_INTERVAL,
             Verdict::Scoped(ref scoped) => {
                 let stamp = scoped.stamp;
                 let Charged { cost, not_before, concurrency_slots } = scoped.connection;
@@ -268,6 +276,11 @@ impl SlotSupply {
             let kept_for = kept_until.saturating_since(now.local);
             self.reports.track(PendingCharge::new(slots.charge, slots.cost, times, kept_for));
         }
+    }
+
+    #[inline]
+    pub(super) const fn awaits_save_until(&self) -> LedgerTime {
+        self.awaits_save_until
     }
 
     #[inline]

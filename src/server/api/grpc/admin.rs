@@ -161,6 +161,15 @@ impl AdminService for AdminApi {
         Ok(Response::new(v1::ResetConnectionResponse {}))
     }
 
+    async fn end_cold_start_wait(
+        &self,
+        _: Request<v1::EndColdStartWaitRequest>,
+    ) -> Result<Response<v1::EndColdStartWaitResponse>, Status> {
+        let ended = self.admin.end_cold_start_wait().await;
+        ended.map_err(|error| Problem::from_admin_error(&error))?;
+        Ok(Response::new(v1::EndColdStartWaitResponse {}))
+    }
+
     async fn penalize_connection(
         &self,
         request: Request<v1::PenalizeConnectionRequest>,

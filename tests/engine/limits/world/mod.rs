@@ -344,6 +344,7 @@ fn stamp_of(verdict: &Verdict) -> Option<LedgerTime> {
     match verdict {
         Verdict::Charged { stamp, .. }
         | Verdict::NotBefore { stamp, .. }
+        | Verdict::AwaitsSave(stamp)
         | Verdict::Done { stamp }
         | Verdict::Adjusted { stamp, .. }
         | Verdict::Leased { stamp, .. } => Some(*stamp),

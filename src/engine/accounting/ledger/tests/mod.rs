@@ -11,6 +11,7 @@ mod members;
 mod reconciling;
 mod reserve;
 mod returns;
+mod saves;
 mod sizes;
 mod steps;
 mod upstreams;

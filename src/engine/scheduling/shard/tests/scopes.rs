@@ -70,6 +70,7 @@ impl Owner {
         let calls_of = |scope| calls.iter().filter(|call| call.scopes[0].0 == scope).count();
         self.stamps += 1;
         let verdict = Verdict::Scoped(Box::new(ScopedVerdict {
+            awaits_save: false,
             stamp: LedgerTime::from_nanos(self.stamps),
             connection: charged(calls.len()),
             scopes: (0..scopes.len()).map(calls_of).map(charged).collect(),

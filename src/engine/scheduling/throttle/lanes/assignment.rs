@@ -26,6 +26,7 @@ use crate::model::grant::{CallReport, Charge, Sequence};
 use crate::model::hold::{ConcurrencySlots, HoldTerms};
 use crate::model::scope::{ScopeName, Scoping};
 use crate::scheduling::queue::Waiter;
+use crate::scheduling::throttle::supply::SAVE_POLL_INTERVAL;
 
 /// The longest refusal of a scope for which the whole connection waits.
 ///
@@ -96,7 +97,10 @@ impl Lanes {
             }
             return;
         };
-        let ScopedVerdict { stamp, ref scopes, .. } = **verdict;
+        let ScopedVerdict { stamp, ref scopes, awaits_save, .. } = **verdict;
+        if awaits_save {
+            self.refused_until = self.refused_until.max(stamp + SAVE_POLL_INTERVAL);
+        }
         for (proposed, charged) in self.proposed.iter_mut().zip(scopes) {
             let Some((account, ChargeTerms { limits, class })) =
                 self.accounts.get_mut(proposed.id).zip(proposed.demand.as_ref())

@@ -344,12 +344,13 @@ impl Lanes {
         let Some(Account { name, mirror, .. }) = self.accounts.get_mut(id) else { return };
         let policy = policies.effective_policy(&key.with_scope(name)).map(|(_, policy)| policy);
         let has_other_calendar = mirror.set_calendar(policies.calendar());
+        let has_reopened = mirror.reopen(policies.reopened_at());
         let has_other_policy = mirror.policy() != policy;
         if has_other_policy {
             mirror.set_policy(now, policy.cloned());
             self.holders.must_rejoin_gates = true;
         }
-        if has_other_calendar || has_other_policy {
+        if has_other_calendar || has_reopened || has_other_policy {
             self.mark_dirty(id);
         }
     }

@@ -256,7 +256,7 @@ fn jobs_count_with_the_time_for_which_their_calls_hold_concurrency_slots() {
         owner.step(millis, acquire(under(limit, wait(request.into()))));
         let concurrency_slots = Some(ConcurrencySlots { count: 1, lease: limit.window() });
         let connection = Charged { cost: Cost::ONE, not_before: None, concurrency_slots };
-        let verdict = ScopedVerdict { stamp, connection, scopes: Vec::new() };
+        let verdict = ScopedVerdict { stamp, connection, ..ScopedVerdict::default() };
         let mut effects = Vec::new();
         owner.verdict(now(millis), &Verdict::Scoped(Box::new(verdict)), &mut effects);
         let [Effect::Grant { grant, .. }] = &effects[..] else { panic!("{effects:?}") };
