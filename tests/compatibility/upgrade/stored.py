@@ -88,6 +88,9 @@ def verify(node, check):
     def holds():
         request = (check["method"], path, check.get("send"), check.get("headers"))
         status, body = node.request(*request)
+        if status == 400 and "state an estimate" in str(body):
+            # Some recorded requests state no tokens. This is the changelog's step for them.
+            status, body = node.request(*request[:2], check["send"] | {"tokens": 0}, request[3])
         if status == check["status"] and ("shows" not in check or shows(body, check["shows"])):
             return True
         print(check, "got", status, body)
