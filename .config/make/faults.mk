@@ -40,7 +40,7 @@ test-budgets-long: $(BINARY) sdks ## Follow the budgets of emulated platforms th
 
 .PHONY: test-margins-long
 test-margins-long: test-program clients/python/.venv/installed typescript-client tests/platforms/sdks/node_modules/installed ## Measure what guards cover, and what they and headroom cost, for ten minutes
-	@$(TEST_OPTIMISED) --test engine -- --nocapture --test-threads 1 sim::backlog:: sim::workers::slow_answers
+	@$(TEST_OPTIMISED) --test engine -- --nocapture --test-threads 1 sim::backlog:: sim::workers::slow_answers equal_guards_cost
 	@TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" node tests/platforms/sdks/js/octokit_margins.js
 	@cargo test -q $(CARGO_FLAGS) --test surfaces -- --ignored --nocapture --test-threads 3 node::margins:: node::delays::
 	@$(PLATFORM_TESTS) -q -m timed test_urgent_waits.py
@@ -99,6 +99,7 @@ test-batching-long: toolchain ## Merge and split bodies that are almost valid (C
 test-mutants-long: toolchain ## Plant bugs, one after the other, and see whether the simulator and chaos find each
 	@$(TEST_OPTIMISED) --features planted-faults --test engine every_planted_fault_is_found -- --nocapture
 	@$(TEST_OPTIMISED) --features planted-faults --test engine every_planted_fault_of_budgets -- --nocapture
+	@$(TEST_OPTIMISED) --features planted-faults --test engine every_planted_fault_of_guards -- --nocapture
 	@cargo test -q --locked --package turnstile-engine --features serde,planted-faults --lib planted_faults_are_found -- --ignored --nocapture
 	@TURNSTILE_BIN= cargo test -q $(CARGO_FLAGS),planted-faults --test cluster planted_faults_are_found -- --ignored --nocapture
 

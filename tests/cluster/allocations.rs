@@ -61,7 +61,7 @@ async fn clients_keep_to_their_shares_when_an_owner_and_a_client_are_lost() {
         rates.iter().all(|rate| (rate - share).abs() < 2.0)
     };
     // What a window of 400 a second leaves for three clients.
-    eventually("all have the same", async || are_equal(&rates(&clients), 368.0)).await;
+    eventually("all have the same", async || are_equal(&rates(&clients), 320.0)).await;
     assert!(
         run(&["allocations", "list"]).contains("max")
             || run(&["allocations", "list"]).contains('3')
@@ -96,7 +96,7 @@ async fn clients_keep_to_their_shares_when_an_owner_and_a_client_are_lost() {
             == Err(AllocationError::Superseded { id: "c".to_owned() })
     })
     .await;
-    eventually("both have a half", async || are_equal(&rates(&clients), 370.0)).await;
+    eventually("both have a half", async || are_equal(&rates(&clients), 320.0)).await;
     check(&calls);
 }
 

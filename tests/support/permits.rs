@@ -53,11 +53,11 @@ impl Owner {
         self.perform_effects();
     }
 
-    /// Reports that the call of a grant has started at once.
+    /// Reports that the call of a grant has started and returned immediately.
     pub(crate) fn start(&mut self, &Grant { charge, grant_number, .. }: &Grant) {
         let key = self.key.clone();
         let age = Duration::ZERO;
-        let duration = None;
+        let duration = Some(Duration::ZERO);
         self.shard.started(self.now, &[StartedCall { key, charge, grant_number, age, duration }]);
         self.perform_effects();
     }

@@ -37,6 +37,7 @@ CALLS: dict[str, Callable[[Turnstile, Connection], object]] = {
         AsyncThrottlingTransport(client.aio, to, PLATFORM).handle_async_request(REQUEST)
     ),
     "requests": by_requests,
+    "permit": lambda client, to: client.acquire(to).done(),
 }
 
 

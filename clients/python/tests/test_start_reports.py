@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any, cast
 
 import pytest
@@ -219,14 +220,24 @@ def test_without_report_within_the_start_is_reported_immediately() -> None:
         assert [call.HasField("duration") for call in link.sent[-1].started.calls] == [False]
 
 
-def test_a_permit_of_the_caller_reports_no_duration() -> None:
+@pytest.mark.parametrize("is_started", [True, False])
+def test_the_end_of_a_block_reports_the_return_unless_it_raises(is_started: bool) -> None:
     protocol, link = connected_protocol()
-    with acquire_permit(protocol, delivery=60, report_start=True, report_within=30) as permit:
-        permit.start()
-        protocol.poll(time.monotonic())
-        assert [call.HasField("duration") for call in link.sent[-1].started.calls] == [False]
-    with acquire_permit(protocol, delivery=60) as permit:
-        permit.start()
+    with acquire_permit(protocol, delivery=60, report_within=30) as permit:
+        if is_started:
+            permit.start()
+    assert 0 < link.sent[-1].done.duration.ToNanoseconds() < 60e9
+    with suppress(OSError), acquire_permit(protocol, delivery=60, report_within=30) as permit:
+        if is_started:
+            permit.start()
+        raise OSError
+    assert link.sent[-1].done.duration.ToSeconds() == 60
+
+
+def test_a_permit_that_is_dropped_reports_no_return() -> None:
+    protocol, link = connected_protocol()
+    acquire_permit(protocol, delivery=60, report_within=30)
+    assert link.sent[-1].HasField("done")
     assert not link.sent[-1].done.HasField("duration")
 
 
@@ -251,7 +262,7 @@ def test_a_running_call_keeps_its_session_and_is_reported_when_that_closes() -> 
 
 def test_a_call_whose_end_was_not_seen_may_still_be_on_its_way() -> None:
     protocol, link = connected_protocol()
-    start_call(protocol, report_within=30).done()
+    start_call(protocol, report_within=30)
     assert link.sent[-1].done.duration.ToSeconds() == 60
 
 

@@ -22,10 +22,10 @@ export interface RateLimit {
   deliveryBoundSeconds?: number | undefined;
   /**
    * Time reserved for the way from the start of a call to the platform, in seconds, 0 to 60.
-   * Default: 0.5 % of the window, at least 0.01 and at most 0.1, plus 1/2000 of the window.
+   * The default adapts: a call counts until it has returned, usually for at most a sixth of the
+   * window or 1 s. A first or a delayed call counts for up to half of the window, at most 30 s.
    *
-   * For a call of `throttle`, a sliding window of units counts the duration of the call instead: at
-   * least that default, and at most this guard, or else half of the window up to 30 s.
+   * A sliding window of units also ends a stated guard when the call returns.
    */
   guardSeconds?: number | undefined;
   /**

@@ -69,14 +69,13 @@ export interface Permit extends AsyncDisposable {
    */
   readonly wantsReadings?: boolean | undefined;
   /**
-   * Reports that the call starts now. The slot counts against the limit from this moment; without
-   * the report it counts from the latest possible start. `throttle` does this by itself. A second
-   * call does nothing.
+   * Reports that the call starts now. Its guard then counts from this moment, and not from the
+   * latest possible start. `throttle` does this by itself. A second call does nothing.
    */
   start(): void;
   /**
-   * Ends the permit after the call. The slot stays used, whether the call succeeded or not. A
-   * second call does nothing.
+   * Reports that the call has returned, and ends the permit. The slot stays used, whether the call
+   * succeeded or not. A second call does nothing.
    *
    * Every permit of this package has this method, as `() => void`. It is declared as an optional
    * `any` so that strict code can call it without a check, while implementations of this interface

@@ -91,10 +91,10 @@ test("a call that outlasts the time for its report is reported as running", asyn
   }
 });
 
-test("a call that outlasts its session is reported as running", async (t) => {
+test("the start of a call that outlasts its session is reported", async (t) => {
   const { turnstile, first } = await reporting(t, false);
   const report = await turnstile.throttle(connection(1, 1), first);
-  assert.deepEqual(report, { kind: "started", hasAge: true, seconds: 60 });
+  assert.deepEqual(report, { kind: "started", hasAge: true, seconds: undefined });
 });
 
 test("a node that allows no delay learns of the start immediately", async (t) => {
@@ -103,16 +103,21 @@ test("a node that allows no delay learns of the start immediately", async (t) =>
   assert.deepEqual(report, { kind: "started", hasAge: true, seconds: undefined });
 });
 
-test("the call of a bare permit has no duration", async (t) => {
+test("the end of a permit's block reports that its call has returned", async (t) => {
   const { turnstile, first } = await reporting(t, true, 30_000n);
-  (await turnstile.acquire(connection(1, 60))).start();
-  assert.deepEqual(await first(), { kind: "started", hasAge: true, seconds: undefined });
+  {
+    await using permit = await turnstile.acquire(connection(1, 60));
+    permit.start();
+    await sleep(SLOW_CALL_MS + 5);
+  }
+  const { kind, seconds = 0 } = (await first()) ?? {};
+  assert.equal(kind, "done");
+  assert.ok(seconds >= SLOW_CALL_MS / 1000 && seconds < 60, String(seconds));
 });
 
-test("a call that ends its permit itself has no duration", async (t) => {
+test("a permit that is handed on reports no return", async (t) => {
   const { turnstile, first } = await reporting(t, true, 30_000n);
-  await turnstile.throttle(connection(1, 60), (permit) => {
-    permit.done(); // eslint-disable-line @typescript-eslint/no-unsafe-call
-  });
+  const permit = await turnstile.acquire(connection(1, 60));
+  permit.handOn(); // eslint-disable-line @typescript-eslint/no-unsafe-call
   assert.deepEqual(await first(), { kind: "done", hasAge: true, seconds: undefined });
 });

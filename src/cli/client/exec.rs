@@ -1,7 +1,8 @@
 //! `turnstile exec`: waits for a slot and then runs a command.
 //!
 //! Promises: the command starts only with a slot. If it cannot be started, the slot is returned. A
-//! hold is renewed while the command runs, and the command is stopped if the hold is lost.
+//! hold is renewed while the command runs, and the command is stopped if the hold is lost. The exit
+//! of the command reports that its call has returned.
 
 use std::ffi::OsString;
 use std::io;
@@ -9,14 +10,17 @@ use std::ops::ControlFlow;
 use std::process::ExitCode;
 use std::time::Duration;
 
+use futures_util::future::OptionFuture;
+
 use super::child::{self, Child, SpawnError};
 use super::flags::{SlotArgs, WaitArgs};
 use super::grant::{json_line, not_now};
 use super::request::{SlotOutcome, SlotRequest};
 use crate::cli::admin::{CommandError, printable};
 use crate::cli::shutdown::Signals;
-use crate::client::{AcquireError, Hold, OneShot};
+use crate::client::{AcquireError, Hold, OneShot, Permit};
 use crate::clock;
+use crate::engine::model::grant::CallReport;
 
 /// The exit code if there was no slot in time: EX_TEMPFAIL of sysexits.h.
 const TEMPORARY_FAILURE: u8 = 75;
@@ -84,26 +88,57 @@ pub(crate) async fn run(args: ExecArgs) -> Result<ExitCode, ExecError> {
         args.slot.into_request(if args.only_now { WaitArgs::NEVER } else { args.wait })?;
     let mut signals = Signals::listen().map_err(|source| CommandError::Signals { source })?;
     let session = request.connect()?;
-    match start(&request, &session, &mut signals, &args.command, args.json).await {
-        Ok(ControlFlow::Continue(Started { child, hold: Some(hold) })) => {
-            let code = hold_while_running(child, hold, &mut signals).await;
-            session.close().await;
-            code.map_err(|source| ExecError::Wait { source })
+    let Started { mut child, hold, permit } =
+        match start(&request, &session, &mut signals, &args.command, args.json).await {
+            Ok(ControlFlow::Continue(started)) => started,
+            Ok(ControlFlow::Break(code)) => {
+                session.close().await;
+                return Ok(code);
+            }
+            Err(error) => {
+                session.close().await;
+                return Err(error);
+            }
+        };
+    let started_by = request.latest_start(&permit);
+    report_exit(permit, started_by, &mut child, hold.as_ref(), &mut signals).await;
+    let code = if let Some(hold) = hold {
+        let code = hold_while_running(child, hold, &mut signals).await;
+        session.close().await;
+        code
+    } else {
+        let running = child::wait_forwarding_signals(&mut child, &mut signals);
+        tokio::join!(running, session.close()).0
+    };
+    code.map_err(|source| ExecError::Wait { source })
+}
+
+/// Ends the permit when the command exits, or when its report can wait no longer. `started_by` is
+/// the age of the grant at the latest start of the call.
+async fn report_exit(
+    mut permit: Permit,
+    started_by: Duration,
+    child: &mut Child,
+    hold: Option<&Hold>,
+    signals: &mut Signals,
+) {
+    // All arms are cancel-safe.
+    let has_returned = tokio::select! {
+        biased;
+        // The call of a command that has failed may still be in transit.
+        code = child::wait_forwarding_signals(child, signals) => {
+            code.is_ok_and(|code| code == ExitCode::SUCCESS)
         }
-        Ok(ControlFlow::Continue(Started { mut child, hold: None })) => {
-            let running = child::wait_forwarding_signals(&mut child, &mut signals);
-            let (code, ()) = tokio::join!(running, session.close());
-            code.map_err(|source| ExecError::Wait { source })
-        }
-        Ok(ControlFlow::Break(code)) => {
-            session.close().await;
-            Ok(code)
-        }
-        Err(error) => {
-            session.close().await;
-            Err(error)
-        }
-    }
+        Some(()) = OptionFuture::from(hold.map(Hold::lost)) => false,
+        () = clock::sleep(permit.report_within()) => false,
+    };
+    let ended_at = permit.age();
+    let (age, duration) = if has_returned {
+        (started_by.min(ended_at), ended_at.saturating_sub(started_by))
+    } else {
+        (started_by, CallReport::UNFINISHED)
+    };
+    permit.report(CallReport { age, duration: Some(duration) });
 }
 
 /// Waits for the command, and ends its hold. Stops the command if the hold is lost.
@@ -133,6 +168,7 @@ async fn hold_while_running(
 struct Started {
     child: Child,
     hold: Option<Hold>,
+    permit: Permit,
 }
 
 /// Waits for a slot and starts the command. Breaks with the exit code if there is no slot.
@@ -144,32 +180,40 @@ async fn start(
     is_json: bool,
 ) -> Result<ControlFlow<ExitCode, Started>, ExecError> {
     let outcome = tokio::select! {
-        outcome = request.wait(session) => outcome?,
+        outcome = request.wait_for_permit(session) => outcome?,
         // Dropping the wait leaves the queue.
         signal = signals.next_signal() => {
             return Ok(ControlFlow::Break(child::signal_exit_code(signal.as_raw())));
         }
     };
-    if is_json {
-        eprint!("{}", json_line(&outcome)?);
-    }
-    let grant = match outcome {
-        SlotOutcome::Granted(grant) => grant,
-        SlotOutcome::NotNow(throttled) => {
-            if !is_json {
+    let permit = match outcome {
+        Ok(permit) => permit,
+        Err(throttled) => {
+            if is_json {
+                eprint!("{}", json_line(&SlotOutcome::NotNow(throttled))?);
+            } else {
                 eprintln!("turnstile: {}", not_now(&throttled));
             }
             return Ok(ControlFlow::Break(ExitCode::from(TEMPORARY_FAILURE)));
         }
     };
-    let child = child::spawn(command, grant.lease.is_some());
-    if child.is_err()
-        && let Err(error) = session.give_back(grant.permit.clone()).await
-    {
-        eprintln!("turnstile: the slot could not be returned: {}", printable(&error.to_string()));
+    if is_json {
+        eprint!("{}", json_line(&SlotOutcome::Granted(Box::new(request.to_grant(&permit))))?);
     }
-    let child = child?;
-    let lease = grant.lease.and_then(|lease| lease.try_into().ok());
-    let hold = lease.map(|lease| session.keep(grant.permit, lease));
-    Ok(ControlFlow::Continue(Started { child, hold }))
+    let token = OneShot::token_of(&permit);
+    let lease = permit.lease();
+    match child::spawn(command, lease.is_some()) {
+        Ok(child) => {
+            let hold = lease.map(|lease| session.keep(token, lease));
+            Ok(ControlFlow::Continue(Started { child, hold, permit }))
+        }
+        Err(error) => {
+            drop(permit);
+            if let Err(error) = session.give_back(token).await {
+                let reason = printable(&error.to_string());
+                eprintln!("turnstile: the slot could not be returned: {reason}");
+            }
+            Err(error.into())
+        }
+    }
 }

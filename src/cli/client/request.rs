@@ -2,6 +2,8 @@
 //!
 //! Must not: print.
 
+use std::time::Duration;
+
 use tonic::{Code, Status};
 
 use crate::api::acquire_problem;
@@ -46,13 +48,32 @@ impl SlotRequest {
         })
     }
 
-    /// Waits for a slot. Dropping the future leaves the queue.
+    /// Waits for the slot of a call whose end this process does not see. Ends the permit, but not
+    /// its hold.
     ///
     /// # Errors
     /// [`CommandError`] if the request fails.
     pub(super) async fn wait(&self, session: &OneShot) -> Result<SlotOutcome, CommandError> {
+        Ok(match self.wait_for_permit(session).await? {
+            Ok(mut permit) => {
+                let grant = self.to_grant(&permit);
+                permit.report(CallReport::started_at(self.latest_start(&permit)));
+                SlotOutcome::Granted(Box::new(grant))
+            }
+            Err(throttled) => SlotOutcome::NotNow(throttled),
+        })
+    }
+
+    /// Waits for a slot. Dropping the future leaves the queue.
+    ///
+    /// # Errors
+    /// [`CommandError`] if the request fails.
+    pub(super) async fn wait_for_permit(
+        &self,
+        session: &OneShot,
+    ) -> Result<Result<Permit, Throttled>, CommandError> {
         let (address, error) = match session.acquire(self.request.clone()).await {
-            Ok(permit) => return Ok(SlotOutcome::Granted(Box::new(self.to_grant(permit)))),
+            Ok(permit) => return Ok(Ok(permit)),
             Err(OneShotError::Answered { address, error }) => (address, error),
             Err(OneShotError::AllFailed(failures)) => return Err(all_failed(failures)),
             Err(OneShotError::Late { address }) => {
@@ -68,24 +89,32 @@ impl SlotRequest {
             return Err(admin::refusal(&address, &Status::deadline_exceeded(message)));
         }
         let throttled = Throttled::of(&error).ok_or_else(|| to_command_error(address, &error));
-        throttled.map(SlotOutcome::NotNow)
+        throttled.map(Err)
     }
 
-    /// Ends the permit, but not its hold. The caller of a command cannot report the start of its
-    /// call, so the slot counts from the latest start that the grant allows, as over HTTP.
-    fn to_grant(&self, mut permit: Permit) -> v1::Grant {
+    /// How soon the call must start. Another process makes the call and cannot report its start, so
+    /// it gets the same time as over HTTP.
+    fn start_within(&self, permit: &Permit) -> Option<Duration> {
         let allowance =
             start_allowance(&self.request.terms.limits, self.request.terms.scoping.as_ref());
-        let start_within = permit.start_within().map(|within| within.min(allowance));
-        permit.report(CallReport::started_at(permit.age() + start_within.unwrap_or_default()));
+        permit.start_within().map(|within| within.min(allowance))
+    }
+
+    /// The age of the grant at the latest start of a call that gets the grant now.
+    pub(super) fn latest_start(&self, permit: &Permit) -> Duration {
+        let start_within = self.start_within(permit);
+        permit.age() + start_within.unwrap_or_default()
+    }
+
+    pub(super) fn to_grant(&self, permit: &Permit) -> v1::Grant {
         v1::Grant {
             request_id: self.given_id.clone().unwrap_or_else(|| permit.request_id().to_string()),
             arrival: permit.arrival().get(),
             grant_number: permit.grant_number().get(),
             owner_generation: permit.owner_generation().get(),
             waited: Some(to_duration(permit.waited())),
-            start_within: start_within.map(to_duration),
-            permit: OneShot::token_of(&permit),
+            start_within: self.start_within(permit).map(to_duration),
+            permit: OneShot::token_of(permit),
             lease: permit.lease().map(to_duration),
             wants_readings: permit.wants_readings(),
             ..v1::Grant::default()

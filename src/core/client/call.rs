@@ -91,11 +91,17 @@ impl Permit {
             return output;
         }
         let within = self.report_within();
-        let Some(timer) = self.timer(within) else {
+        if within.is_zero() {
             self.start();
             return call.await;
-        };
+        }
+        let timer = self.timer(within);
         let running = Running::new(self);
+        let Some(timer) = timer else {
+            let output = call.await;
+            running.end(has_arrived(&output));
+            return output;
+        };
         if let Either::Left((output, _)) = select(call.as_mut(), timer).await {
             running.end(has_arrived(&output));
             return output;

@@ -13,13 +13,12 @@ use crate::engine::model::grant::{
 
 /// The right to make one request now.
 ///
-/// [`Permit::done`] ends the request, and so does dropping the permit. The slot stays used, because
-/// the request may have reached the platform. If nothing was sent, return the slot with
-/// [`Permit::give_back`].
+/// Keep the permit until the call has returned. [`Permit::done`] then ends the request, and so does
+/// dropping the permit. The slot stays used, because the request may have reached the platform. If
+/// nothing was sent, return the slot with [`Permit::give_back`].
 ///
-/// The slot counts against its limit from the start of the request, which [`Permit::start`]
-/// reports. Without a report, the slot counts from the drop of the permit or from the latest
-/// allowed start, whichever is earlier.
+/// The end of the permit reports that the call has returned, unless the thread panics. The slot
+/// counts against its limit from then, or from the end of its guard if that is earlier.
 ///
 /// Under a limit on concurrent calls, the permit has a [`Hold`], which ends with the permit.
 #[derive(Debug)]
@@ -30,6 +29,17 @@ pub struct Permit {
     clock: Clock,
     /// Boxed, because few permits have a hold.
     hold: Option<Box<Hold>>,
+    progress: Progress,
+}
+
+/// What a permit knows about its call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Progress {
+    /// The caller got the permit at this time, and may have started its call since.
+    Granted(Timestamp),
+    /// The call started at this time. The report waits for its return.
+    Started(Timestamp),
+    Reported,
 }
 
 /// The fields of a grant that a permit needs, in the same form for both backends.
@@ -78,8 +88,8 @@ pub struct PermitMargin {
 }
 
 impl Permit {
-    pub(super) const fn new(grant: GrantSummary, slot: Slot, clock: Clock) -> Self {
-        Self { grant, slot, clock, hold: None }
+    pub(super) fn new(grant: GrantSummary, slot: Slot, clock: Clock) -> Self {
+        Self { grant, slot, progress: Progress::Granted(clock.now()), clock, hold: None }
     }
 
     /// Makes the throttler renew the grant's hold, if the grant has a hold.
@@ -112,6 +122,7 @@ impl Permit {
     /// Ends the request, but not its hold. See [`Hold::hand_on`].
     #[must_use]
     pub fn hand_on(mut self) -> Option<String> {
+        self.report_unseen();
         self.take_hold().map(Hold::hand_on)
     }
 
@@ -122,8 +133,8 @@ impl Permit {
         self.grant.lease
     }
 
-    /// Ends the request after its call, as dropping the permit does. The slot stays used, whether
-    /// the call succeeded or not.
+    /// Ends the request and reports that its call has returned, as dropping the permit does. The
+    /// slot stays used, whether the call succeeded or not.
     pub fn done(self) {
         drop(self);
     }
@@ -154,7 +165,9 @@ impl Permit {
     /// # }
     /// ```
     pub fn give_back(mut self) {
-        self.slot.give_back();
+        if !matches!(self.progress, Progress::Started(_)) {
+            self.slot.give_back();
+        }
     }
 
     /// Reports that the request starts now. Call this method right before you send the request,
@@ -164,18 +177,50 @@ impl Permit {
     /// [`Permit::start_within`]. [`Throttler::throttle`](crate::Throttler::throttle) reports the
     /// start for you.
     pub fn start(&mut self) {
+        if self.grant.report_within.is_zero() {
+            self.report_unseen();
+        } else if let Progress::Granted(_) = self.progress {
+            self.progress = Progress::Started(self.clock.now());
+        }
+    }
+
+    /// Reports the return of the call, unless the call was reported before. Without
+    /// [`Permit::start`], the call may have started at any time since the caller got the permit.
+    pub(super) fn report_return(&mut self) {
+        let (started_after, started_by) = match self.progress {
+            Progress::Reported => return,
+            Progress::Granted(at) => (at, self.grant.proposed_at + self.grant.margin.delivery),
+            Progress::Started(at) => (at, at),
+        };
+        if self.grant.report_within.is_zero() {
+            return self.report_unseen();
+        }
+        let now = self.clock.now();
+        let duration = if std::thread::panicking() {
+            CallReport::UNFINISHED
+        } else {
+            now.saturating_since(started_after)
+        };
+        let age = started_by.min(now).saturating_since(self.grant.proposed_at);
+        self.report(CallReport { age, duration: Some(duration) });
+    }
+
+    /// Reports that the call has started by now, and that its end will not be seen.
+    fn report_unseen(&mut self) {
         self.report(CallReport::started_at(self.age()));
     }
 
     /// Reports the call's start and, if known, its duration. Only the first report counts.
     #[doc(hidden)]
     pub fn report(&mut self, report: CallReport) {
+        self.progress = Progress::Reported;
         self.slot.report_start(report);
     }
 
     /// How long the start report may wait for the request to return. Zero if the ledger has no use
     /// for the request's duration.
-    pub(crate) const fn report_within(&self) -> Duration {
+    #[doc(hidden)]
+    pub const fn report_within(&self) -> Duration {
         self.grant.report_within
     }
 
@@ -252,10 +297,8 @@ impl Permit {
     }
 }
 
-/// Reports the start, unless a start was reported before. If the request was sent at all, it was
-/// sent before the drop.
 impl Drop for Permit {
     fn drop(&mut self) {
-        self.start();
+        self.report_return();
     }
 }

@@ -45,8 +45,8 @@ impl Permit {
     /// after its first poll. A request that is not reconciled counts as estimated until its window
     /// has passed.
     ///
-    /// The result has zeros if the estimate's window has passed, if no limit counts tokens, or if no
-    /// node answers in time. [`Permit::try_reconcile`] tells these cases apart.
+    /// The result has zeros if the estimate's window has passed, if no limit counts tokens, or if
+    /// no node answers in time. [`Permit::try_reconcile`] tells these cases apart.
     ///
     /// ```
     /// # use turnstile_core as turnstile;
@@ -91,8 +91,9 @@ impl Permit {
     ///
     /// # Errors
     /// [`ReconcileError`] if nothing was changed.
-    pub async fn try_reconcile(self, tokens: u32) -> Result<Reconciled, ReconcileError> {
+    pub async fn try_reconcile(mut self, tokens: u32) -> Result<Reconciled, ReconcileError> {
         let actual = self.cost().with(Dimension::Tokens, tokens.into());
+        self.report_return();
         self.reconciliation(actual).await
     }
 
@@ -101,11 +102,12 @@ impl Permit {
     /// # Errors
     /// [`ReconcileError`] if nothing was changed.
     pub async fn try_reconcile_input_output(
-        self,
+        mut self,
         input: u32,
         output: u32,
     ) -> Result<Reconciled, ReconcileError> {
         let actual = self.cost().with_input_output_tokens(input.into(), output.into());
+        self.report_return();
         self.reconciliation(actual).await
     }
 

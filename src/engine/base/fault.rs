@@ -30,6 +30,12 @@ pub enum Fault {
     MarginIgnored,
     /// A call is reported to have started when its slot was proposed.
     StartReportedTooEarly,
+    /// A call whose end is not seen counts as if it had returned immediately.
+    UnseenCallUnguarded,
+    /// The calls under a bucket get only the shortest guard.
+    BucketUnguarded,
+    /// A call is reported as early as its shortest window needs.
+    ShortestWindowDecides,
     /// An owner on another node does not hear that a caller is gone.
     CancelLost,
     /// The answers to a batch are given to its owners twice.
@@ -81,7 +87,11 @@ pub enum Fault {
 }
 
 impl Fault {
-    /// All faults.
+    /// The faults that only calls with long delays reveal.
+    pub const OF_GUARDS: [Self; 3] =
+        [Self::UnseenCallUnguarded, Self::BucketUnguarded, Self::ShortestWindowDecides];
+
+    /// All other faults.
     pub const ALL: [Self; 35] = [
         Self::GrantBeforeCommit,
         Self::IncarnationIgnored,

@@ -82,7 +82,7 @@ pub struct CallReport {
     /// The highest possible age of the grant at the start, counted from the proposal of its charge.
     pub age: Duration,
     /// The longest that the call may have taken until it returned. `None` if the caller does not
-    /// see the call.
+    /// see the call end, which then counts as a steadily slow call.
     pub duration: Option<Duration>,
 }
 

@@ -191,6 +191,9 @@ def report(call: Call, sent: Sent, options: Options) -> None:
     elif options.get("duration") == "measured":
         ended = base + call.commanded_at["done"] - request.arrived_at
         within("duration", duration, ended - age, sent.at - call.began_at)
+    elif options.get("duration") == "since_grant":
+        held = call.commanded_at["done"] - call.reported_at
+        within("duration", duration, held, sent.at - call.began_at)
 
 
 def permit_text(call: Call) -> None:

@@ -33,6 +33,8 @@ class Call:
     permit: str | None = None
     """The text with which its hold was handed on."""
     lost_at: float | None = None
+    reported_at: float = 0
+    """When the adapter has reported its last result."""
 
     @property
     def began_at(self) -> float:
@@ -135,6 +137,7 @@ class Program:
         was_ended = self.is_closed or "cancel" in call.commanded_at
         if not (was_ended and result["result"] == "error"):
             call.results.append(result)
+            call.reported_at = time.monotonic()
             call.ticket = result.get("ticket")
             call.permit = result.get("permit", call.permit)
         if result["result"] == "lost":

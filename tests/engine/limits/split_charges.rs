@@ -70,6 +70,7 @@ fn report_of(charge: Charge, calls: &[Call]) -> CallsReport {
         returned: None,
         excess: Duration::ZERO,
         unreported: Cost::ZERO.with_tokens(unreported),
+        lesser_excesses: Vec::new(),
     }
 }
 
@@ -95,10 +96,10 @@ fn run(window: Duration, steps: Vec<Step>) {
                 let call = call.get_mut(&mut calls);
                 call.age.get_or_insert(window * age / 1_000);
                 let report = report_of(call.charge, &calls);
-                reports.push(report);
                 if is_sent {
                     limiter.record_report(now, &report);
                 }
+                reports.push(report);
             }
             Step::Deliver(report) if !reports.is_empty() => {
                 limiter.record_report(now, report.get(&reports))

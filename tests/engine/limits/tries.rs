@@ -16,7 +16,7 @@ const fn ms(millis: u64) -> Duration {
 
 #[test]
 fn repeated_tries_start_one_call_per_window() {
-    let limit = RateLimit::new(1, Duration::from_secs(2)).unwrap();
+    let limit = RateLimit::new(1, Duration::from_secs(2)).unwrap().with_guard(ms(11)).unwrap();
     let limits = Limits::new([limit]).unwrap();
     let mut world = World::new(&limits);
     // Four callers with different intervals. At most 7 ms pass between two calls.

@@ -250,7 +250,7 @@ impl World {
     fn spend(&mut self, client: usize, token: Token) {
         let now = self.now;
         let limit = self.sharing.limit;
-        let longest = crate::sim::clock::nanos(limit.start_allowance() + limit.guard());
+        let longest = crate::sim::clock::nanos(limit.start_allowance() + limit.longest_guard());
         let Some(known) = self.client(client, token) else { return };
         let local = known.clock.at(now);
         let mut calls = 0;

@@ -1,5 +1,7 @@
 //! `turnstile acquire`, `try`, `exec` and `explain`, against a real node.
 
+use std::time::Instant;
+
 use serde_json::Value;
 
 use super::support::{BackgroundCommand, RunningNode, run, unused_address};
@@ -201,6 +203,24 @@ fn exec_runs_a_command_and_returns_its_exit_code() {
     let directory = exec("c", &["--try", "--", "/"]);
     assert_eq!(directory.code, Some(126), "{}", directory.stderr);
     assert_eq!(exec("c", &["--try", "--", "true"]).code, Some(0));
+}
+
+#[test]
+fn a_command_counts_until_it_has_exited_and_a_printed_grant_for_its_whole_guard() {
+    let node = RunningNode::in_memory();
+    let free_in = |connection| {
+        let args = ["try", connection, "--limit", "1/1m", "--json"];
+        node.json(&args)["retryAfterSeconds"].as_f64().unwrap()
+    };
+    let began = Instant::now();
+    node.succeed("exec test/slow --limit 1/1m -- sleep 2");
+    let left = free_in("test/slow");
+    assert!(left + began.elapsed().as_secs_f64() >= 62.0 && left < 61.0, "{left}");
+
+    let began = Instant::now();
+    node.succeed("acquire test/unseen --limit 1/1m");
+    let left = free_in("test/unseen");
+    assert!(left + began.elapsed().as_secs_f64() >= 90.0 && left < 91.0, "{left}");
 }
 
 #[test]

@@ -50,13 +50,13 @@ async fn backlog(
     throttler: &Throttler,
     (name, limit): (&str, RateLimit),
     (windows, answer): (u32, Duration),
-    sees_calls: bool,
+    is_throttled: bool,
 ) -> Platform {
     let connection = Connection::new("test", name, limit).unwrap();
     let platform = Platform::default();
     let calls = (0..10 * windows).map(async |number| {
         let call = || platform.call(if number < 10 { 300 * MILLI } else { Duration::ZERO }, answer);
-        if sees_calls {
+        if is_throttled {
             return throttler.throttle(&connection, call).await.unwrap();
         }
         let mut permit = throttler.acquire(&connection).await.unwrap();
@@ -98,13 +98,13 @@ async fn the_default_guard_covers_a_cold_connection() {
     for (window, windows) in [(SECOND, 60), (3 * SECOND, 40), (60 * SECOND, 5)] {
         let limit = RateLimit::new(10, window).unwrap();
         for answer in [5 * MILLI, 300 * MILLI] {
-            cases.push(("start only", limit, (windows, answer), false));
+            cases.push(("permit", limit, (windows, answer), false));
             cases.push(("default", limit, (windows, answer), true));
             cases.push(("guard 1 s", limit.with_guard(SECOND).unwrap(), (windows, answer), true));
         }
     }
-    let runs = cases.iter().enumerate().map(async |(index, &(name, limit, load, sees_calls))| {
-        let platform = backlog(&throttler, (&index.to_string(), limit), load, sees_calls).await;
+    let runs = cases.iter().enumerate().map(async |(index, &(name, limit, load, is_throttled))| {
+        let platform = backlog(&throttler, (&index.to_string(), limit), load, is_throttled).await;
         let (refused, _) = platform.judge(&limit, 10);
         // The share that is used once the connection is warm.
         platform.0.lock().drain(..10);
@@ -113,7 +113,7 @@ async fn the_default_guard_covers_a_cold_connection() {
             "{limit}, answers in {:?}, {name}: {refused} refused, {used:.1} % used",
             load.1
         );
-        (line, refused == 0 || !sees_calls)
+        (line, refused == 0)
     });
     let lines = join_all(runs).await;
     lines.iter().for_each(|(line, _)| println!("{line}"));

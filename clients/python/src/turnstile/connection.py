@@ -164,10 +164,10 @@ class RateLimit:
     window, at least 0.1 and at most 5; 1 for a calendar quota.
     """
     guard_seconds: float | None = None
-    """The time reserved for the way to the platform, 0 to 60. Default: 0.5 % of the window, at
-    least 0.01 and at most 0.1, plus 1/2000 of the window for clock drift. If the client sees
-    the whole call, as in ``throttle``, a sliding window of units counts the duration of the call
-    instead: at least that default, and at most this guard, or else half of the window up to 30 s.
+    """The time reserved for the way to the platform, 0 to 60. The default adapts: a call counts
+    until it has returned, usually for at most a sixth of the window or 1 s. A first or a delayed
+    call counts for up to half of the window, at most 30 s. A sliding window of units also ends a
+    stated guard when the call returns.
     """
     headroom: _HeadroomField = None  # type: ignore[assignment]
     """The room that is kept for urgent requests. ``True`` stands for a pace and a reserve of a

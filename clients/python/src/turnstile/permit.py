@@ -78,25 +78,22 @@ class Slot(Protocol):
     def start(self) -> None:
         """Records the start of the call."""
 
-    def start_call(self) -> None:
-        """Records the start of a call whose end the client will see."""
-
     def mark_arrived(self) -> None:
-        """Records that the platform has answered a call that goes on, after :meth:`start_call`."""
+        """Records that the platform has answered a call that goes on, after :meth:`start`."""
 
     def end_call(self, *, has_returned: bool) -> None:
-        """Same as :meth:`done`, after :meth:`start_call`. A call that has not returned has raised
-        an error, or was cancelled.
+        """Same as :meth:`done`, at the end of the call. A call that has not returned has raised an
+        error, or was cancelled.
         """
 
     def done(self) -> None:
-        """Ends the request. The slot stays used."""
+        """Ends the request, whose call may still be on its way. The slot stays used."""
 
     def hand_on(self) -> None:
         """Ends the request, whose call may start later. The slot stays used."""
 
     def postpone(self) -> Callable[[], bool]:
-        """Same as :meth:`hand_on`, after :meth:`start_call`. Returns a function that tells whether
+        """Same as :meth:`hand_on`, after :meth:`start`. Returns a function that tells whether
         the call may still start in this slot.
         """
 
@@ -130,8 +127,6 @@ class BasePermit:
         self._slot = slot
         self._has_started = False
         self._has_ended = False
-        self._is_whole_call = False
-        """Whether the ``with`` block ends when the call does."""
         self._lease = slot.keep_hold()
         if self._lease is not None and connection is not None:
             self._outer = OuterCall(self._lease, connection, slot.request_id)
@@ -215,9 +210,8 @@ class BasePermit:
     def start(self) -> None:
         """Reports that the request starts now. Call it right before a long request.
 
-        The slot is then free again one window after the start. Otherwise it counts from the end of
-        the permit, or from the latest start that :attr:`start_within` allows if that is earlier.
-        ``throttle`` and the decorator report the start themselves.
+        The guard of the call then counts from now, and not from the latest start that
+        :attr:`start_within` allows. ``throttle`` and the decorator report the start themselves.
         """
         if not (self._has_started or self._has_ended):
             self._has_started = True
@@ -256,12 +250,10 @@ class BasePermit:
             self._slot.observe(Report(number, kept_headers(pairs), stated, max_pause))
 
     def done(self) -> None:
-        """Ends the request and its hold. The slot stays used. Leaving the ``with`` block and
-        deleting the permit do the same.
+        """Reports that the call has returned, and ends the request and its hold. The slot stays
+        used. Leaving the ``with`` block without an exception does the same.
         """
-        if self._end():
-            self._slot.done()
-        self._finish_hold(ends_hold=True)
+        self._end_call(has_returned=True)
 
     def give_back(self) -> None:
         """Returns the slot, so that another request gets it. The call must not have started, and
@@ -273,10 +265,6 @@ class BasePermit:
             self._has_no_call = True
             self._finish_hold(ends_hold=False)
             self._slot.give_back()
-
-    def _start_call(self) -> None:
-        self._has_started = self._is_whole_call = True
-        self._slot.start_call()
 
     def _postpone(self) -> Callable[[], bool]:
         """See :meth:`Slot.postpone`. A hold can't wait for a call that may never start."""
@@ -297,19 +285,19 @@ class BasePermit:
             self._outer.enter()
 
     def _leave_block(self, error: BaseException | None) -> None:
-        if self._is_prolonged:
-            return
-        if not self._is_whole_call:
-            self.done()
-        elif self._end():
-            self._slot.end_call(has_returned=error is None)
-            self._finish_hold(ends_hold=True)
+        if not self._is_prolonged:
+            self._end_call(has_returned=error is None)
+
+    def _end_call(self, *, has_returned: bool) -> None:
+        if self._end():
+            self._slot.end_call(has_returned=has_returned)
+        self._finish_hold(ends_hold=True)
 
     def _end_early(self) -> None:
         """Ends the request of a call that may still be on its way."""
-        if self._is_whole_call and self._end():
-            self._slot.end_call(has_returned=False)
-        self.done()
+        if self._end():
+            self._slot.done()
+        self._finish_hold(ends_hold=True)
 
     def _end_handed_on(self) -> None:
         self._has_no_call = True
@@ -348,16 +336,13 @@ class BasePermit:
         return not had_ended
 
     def __del__(self) -> None:
-        self.done()
+        self._end_early()
 
 
 def report_start(permit: object) -> None:
-    """Reports the start of a call that is the rest of the permit's ``with`` block, so that the end
-    of the block reports its duration. Does nothing for a call that runs without a permit because no
-    node answered.
-    """
+    """Reports the start of a call. It has no permit if no node has answered."""
     if isinstance(permit, BasePermit):
-        permit._start_call()
+        permit.start()
 
 
 def calling(permit: object, function: object) -> AbstractContextManager[object]:

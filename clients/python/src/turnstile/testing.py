@@ -170,10 +170,6 @@ class _FakeSlot:
             for charge in (part.charge for part in self.parts):
                 charge.at, charge.until = now, now + charge.until - charge.at
 
-    def start_call(self) -> None:
-        """Same as :meth:`start`."""
-        self.start()
-
     def mark_arrived(self) -> None:
         """Does nothing, like :meth:`end_call`."""
 

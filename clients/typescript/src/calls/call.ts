@@ -1,6 +1,5 @@
 /** Runs the function of a granted request, and ends its permit. */
 import { onAbort } from "../base/abort.js";
-import { clock } from "../base/clock.js";
 import { isLazy, startGenerator } from "./lazy.js";
 import { OuterCall } from "../nesting/outer_call.js";
 import { OwnPermit } from "./own_permit.js";
@@ -40,7 +39,6 @@ async function call<T>(
   const timed = permit instanceof SessionPermit ? permit : undefined;
   let outcome: SessionPermit["outcome"] | "goes on" = "failed";
   try {
-    if (timed !== undefined) timed.timedFrom ??= clock.nanos();
     permit.start();
     const result = await fn(permit);
     if (isLazy(result)) {

@@ -5,6 +5,7 @@
  * collection of a handle ends what it stands for. A fake has no handles, because the results of a
  * test must not depend on the garbage collector.
  */
+import { clock } from "../base/clock.js";
 import type { Usage } from "../connection.js";
 import type { Hold, OwnHold } from "../hold.js";
 import { LeasedHold } from "../holds/leased_hold.js";
@@ -41,6 +42,7 @@ class PermitHandle implements Permit {
     this.requestId = permit.requestId;
     this.hold = permit.hold && new HoldHandle(permit.hold);
     this.#permit = permit;
+    permit.heldFrom = clock.nanos();
     droppedPermits.register(this, permit);
   }
 

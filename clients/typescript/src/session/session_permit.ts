@@ -30,9 +30,11 @@ export class SessionPermit extends OwnPermit implements Permit {
   #givenBack: Promise<void> | undefined;
   /** Whether the start of the call was reported to the node. */
   isStartReported = false;
-  /** Start of the call by the monotonic clock. Only set if the client sees the whole call. */
+  /** When a caller got the permit to end it itself, by the monotonic clock. */
+  heldFrom: bigint | undefined;
+  /** When the call has started, by the same clock. Only set if the node uses its duration. */
   timedFrom: bigint | undefined;
-  /** How that call has ended. Not set if the caller has ended the permit itself. */
+  /** How the call has ended. Not set if the permit was dropped or handed on. */
   outcome: "returned" | "failed" | undefined;
   /** The whole wait of its call, if that has not taken exactly one request. */
   waitedNanos: bigint | undefined;
@@ -76,7 +78,13 @@ export class SessionPermit extends OwnPermit implements Permit {
   start(): void {
     if (this.#hasStarted || !this.isHeld) return;
     this.#hasStarted = true;
+    if (this.grant.reportWithin !== undefined) this.timedFrom = clock.nanos();
     this.#listener.start(this);
+  }
+
+  override done(): void {
+    this.outcome ??= "returned";
+    super.done();
   }
 
   /** Ends a permit that its caller has dropped. The caller may still have the hold. */
@@ -118,7 +126,6 @@ export class SessionPermit extends OwnPermit implements Permit {
   protected override async correct(usage: Usage): Promise<Reconciled> {
     const reconciled = this.#endHoldBy(() => this.#listener.reconcile(this, usage));
     // A caller that knows the used tokens has the answer of its platform.
-    this.outcome = "returned";
     this.done();
     return await reconciled;
   }

@@ -26,7 +26,7 @@ interface Unreported {
  * The node requests an immediate report if other requests wait for the connection. Otherwise the
  * report is sent with the end of the call, or before the end of the session.
  *
- * The report of a timed call also has its duration, because a call that has returned has arrived at
+ * The report also has the duration of the call, because a call that has returned has arrived at
  * its platform. Only the first report counts, so it waits for the call as long as the node allows.
  */
 export class StartReports {
@@ -67,7 +67,12 @@ export class StartReports {
     if (permit.isStartReported) return undefined;
     const now = clock.nanos();
     const age = this.#remove(permit) ?? ageAt(permit.grant, now);
-    return { id: permit.id, age, duration: durationOf(permit, now) };
+    const duration = durationOf(permit, now);
+    // Without `start`, the duration counts from the grant, so a later age would count time twice.
+    const isTimedFromGrant = duration !== undefined && permit.timedFrom === undefined;
+    const { deliveryBound } = permit.grant;
+    const isLate = isTimedFromGrant && age > deliveryBound;
+    return { id: permit.id, age: isLate ? deliveryBound : age, duration };
   }
 
   /** Removes a call that goes on. Returns its report, if it has started and is not reported. */
@@ -143,8 +148,11 @@ function running({ id, timedFrom }: SessionPermit, age: bigint): StartedCall {
 }
 
 /** The duration of a call that ends at `now`, or `undefined` if the client has not seen its end. */
-function durationOf({ timedFrom, outcome }: SessionPermit, now: bigint): bigint | undefined {
-  if (timedFrom === undefined || outcome === undefined) return undefined;
-  const duration = now - timedFrom;
+function durationOf(permit: SessionPermit, now: bigint): bigint | undefined {
+  const { timedFrom, heldFrom, outcome, grant } = permit;
+  const from = timedFrom ?? heldFrom;
+  if (from === undefined || outcome === undefined) return undefined;
+  if (grant.reportWithin === undefined) return undefined;
+  const duration = now - from;
   return outcome === "returned" && duration < UNBOUNDED_NANOS ? duration : UNBOUNDED_NANOS;
 }

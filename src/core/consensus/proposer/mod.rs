@@ -27,7 +27,7 @@ use super::state_machine::LedgerReader;
 use super::submitter::Submitter;
 use crate::clock::{self, Clock};
 use crate::engine::accounting::ledger::{
-    Action, Adjustment, AdjustmentOutcome, Command, CommandOutcome, Proposal, Verdict,
+    Action, Adjustment, AdjustmentOutcome, Command, CommandOutcome, Level, Proposal, Verdict,
 };
 use crate::engine::base::time::Timestamp;
 use crate::engine::model::grant::{Epoch, Incarnation, ShardCount};
@@ -262,7 +262,13 @@ impl ProposerTask {
                 biased;
                 Some(outcome) = calls.next() => outcome?,
                 lock = next_batch, if self.batches.may_begin() => {
-                    self.batches.begin(shared.pending.lock().take_batch());
+                    let mut batch = shared.pending.lock().take_batch();
+                    if submitter.level() < Level::of_equal_guards() {
+                        for pending in &mut batch {
+                            pending.proposal.action.drop_lesser_excesses();
+                        }
+                    }
+                    self.batches.begin(batch);
                     guards.push_back((lock, submitter.stopwatches.batch.start()));
                     continue;
                 }

@@ -41,7 +41,8 @@ pub struct JsonLimit {
     )]
     #[cfg_attr(feature = "openapi", schemars(with = "u32", range(min = 1)))]
     request_count: Option<u32>,
-    /// Length of the rolling window, or the time in which an empty bucket refills; 1 ms to 366 days.
+    /// Length of the rolling window, or the time in which an empty bucket refills; 1 ms to 366
+    /// days.
     #[serde(
         default,
         deserialize_with = "optional_seconds",
@@ -90,8 +91,8 @@ pub struct JsonLimit {
     )]
     #[cfg_attr(feature = "openapi", schemars(with = "schema::Margin"))]
     delivery_bound_seconds: Option<f64>,
-    /// Time reserved for network latency between the worker and the platform. Default: 0.5 % of the
-    /// window, at least 10 ms and at most 100 ms, plus 1/2000 of the window for clock drift.
+    /// Time reserved for network latency between the worker and the platform. Default: a sixth
+    /// of the window, at most 1 s; in the first window, half of the window, at most 30 s.
     #[serde(
         default,
         deserialize_with = "optional_seconds",

@@ -49,11 +49,12 @@ pub struct RateLimit {
     /// default.
     #[prost(message, optional, tag = "4")]
     pub delivery_bound: ::core::option::Option<::prost_types::Duration>,
-    /// Time reserved for the way from the worker to the platform, 0 s to 60 s. Default: 0.5 % of the
-    /// window, at least 10 ms and at most 100 ms, plus 1/2000 of the window for clock drift.
+    /// Time reserved for the way from the worker to the platform, 0 s to 60 s. The default adapts: a
+    /// call counts until it has returned, usually for at most a sixth of the window or 1 s. A first or
+    /// a delayed call counts for up to half of the window, at most 30 s.
     ///
-    /// If a caller reports the duration of its call, a sliding window of units counts that instead: at
-    /// least the default above, and at most this guard, or else half of the window up to 30 s.
+    /// If a caller reports the duration of its call, a sliding window of units counts that duration
+    /// instead of a longer stated guard.
     #[prost(message, optional, tag = "5")]
     pub guard: ::core::option::Option<::prost_types::Duration>,
     /// Algorithm by which the limit counts. Default: sliding window.
@@ -677,7 +678,8 @@ pub struct Done {
     #[prost(message, optional, tag = "2")]
     pub started_age: ::core::option::Option<::prost_types::Duration>,
     /// With `started_age`: upper bound of the time from the start of the call until it returned. 60 s if
-    /// it has failed, because it may still be on its way. Not set if the client does not see the call.
+    /// it has failed, because it may still be on its way. Not set if the client does not see the call,
+    /// which then counts as a steadily slow call.
     #[prost(message, optional, tag = "3")]
     pub duration: ::core::option::Option<::prost_types::Duration>,
     /// True if the hold of the grant goes on. It is then ended by EndHold, which has an answer, or

@@ -82,11 +82,14 @@ mod tests {
     }
 
     #[test]
-    fn clients_use_at_least_nine_tenths_of_a_window() {
-        for (count, window) in [(100, 1), (600, 60), (5_000, 3_600)] {
-            let share = capacity(&[limit(count, Duration::from_secs(window))], 3, MILLION);
+    fn clients_use_most_of_a_window() {
+        for (count, window, least) in
+            [(100, 1, 800_000), (600, 60, 930_000), (5_000, 3_600, 940_000)]
+        {
+            let limit = limit(count, Duration::from_secs(window)).with_steady_guard();
+            let share = capacity(&[limit], 3, MILLION);
             let used = u128::from(share.rate) * u128::from(window) / u128::from(count);
-            assert!(used >= 920_000, "{count} per {window} s: {used} millionths");
+            assert!(used >= least, "{count} per {window} s: {used} millionths");
         }
     }
 

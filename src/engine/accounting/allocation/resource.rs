@@ -334,7 +334,9 @@ impl Resource {
         } else {
             MILLION
         };
-        let total = capacity(limits, count, settings.leasable.min(part));
+        // The ends of leased calls are not seen, so they count as steadily slow calls.
+        let limits = Vec::from_iter(limits.iter().copied().map(RateLimit::with_steady_guard));
+        let total = capacity(&limits, count, settings.leasable.min(part));
         // Each client must be able to save up one call.
         live.truncate(usize::try_from(total.burst / MILLION).unwrap_or(usize::MAX));
         // A client that states no number counts as one that wants the whole rate.

@@ -98,6 +98,9 @@ impl Account {
         if level >= Level::of_closest_merges() {
             self.limiter.merge_closest();
         }
+        if level >= Level::of_equal_guards() {
+            self.limiter.guard_every_limit();
+        }
     }
 
     /// Charges as much of the demand as all limits have capacity for, unless the connection is

@@ -313,6 +313,20 @@ impl Action {
             Self::Adjust(_) | Self::Lease(_) => 1,
         }
     }
+
+    /// Removes what a ledger below [`Level::of_equal_guards`] cannot store. Every window then
+    /// counts the reported calls with the highest excess.
+    pub fn drop_lesser_excesses(&mut self) {
+        let (reports, scopes) = match self {
+            Self::Slots { reports, .. } => (reports, None),
+            Self::Scoped(slots) => (&mut slots.reports, Some(&mut slots.scopes)),
+            Self::Adjust(_) | Self::Lease(_) => return,
+        };
+        let of_scopes = scopes.into_iter().flatten().flat_map(|scope| &mut scope.reports);
+        for report in reports.iter_mut().chain(of_scopes) {
+            report.lesser_excesses.clear();
+        }
+    }
 }
 
 /// A change of a connection's limiter other than charging slots for waiting requests.

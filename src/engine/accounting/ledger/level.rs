@@ -130,6 +130,12 @@ impl Level {
         Self::of(Format::new(20))
     }
 
+    /// The level from which every limit has its own full guard, whatever its kind.
+    #[must_use]
+    pub fn of_equal_guards() -> Self {
+        Self::of(Format::new(20))
+    }
+
     /// The level with this number, but at least [`Level::FIRST`].
     #[must_use]
     pub fn new(number: u32) -> Self {

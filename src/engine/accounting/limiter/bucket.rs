@@ -24,6 +24,12 @@
 //! s + r + g. The proof only requires that the call has arrived by e, so the TAT may be recomputed
 //! with the earlier e. [`super::unconfirmed_charges`] keeps the state for that.
 //!
+//! **Default guards.** Until its report, a charge counts from up to half of the window ahead, and
+//! the test above would leave only half of the capacity for a burst. So such a bucket is tested as
+//! if its unconfirmed charges counted from the time of the test at the latest. With sₙ < e₀, the
+//! proof then yields a₀ + … + aₙ ≤ C, which is allowed in any span. Calls in transit therefore take
+//! their own units, and only delay the refill.
+//!
 //! **Refunds.** Units leak in the order in which they were charged. A refund is at most the part of
 //! the charge that had not leaked when any later charge began to count. So it moves the TAT back by
 //! at most as much as the charge moved it forward. The TAT is never earlier than if the charge had
@@ -35,6 +41,7 @@
 //! had existed from the beginning. It starts at most full at the last charge, because a platform
 //! that applies the new limit has refused the rest.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 use super::availability::Availability;
@@ -80,10 +87,10 @@ impl<L: TimeLine> Bucket<L> {
     /// The units that may be charged at `now`.
     #[must_use]
     pub fn available(&self, now: Moment<L>) -> u64 {
-        let spare = self
-            .rate
-            .sub_nanos(now.max(self.charged_at))
-            .saturating_sub(self.level.algorithm.conforms_at(self.rate, 0));
+        let now = now.max(self.charged_at);
+        let level = self.level_at(now);
+        let spare =
+            self.rate.sub_nanos(now).saturating_sub(level.algorithm.conforms_at(self.rate, 0));
         if spare >= self.rate.full_refill_time() {
             self.rate.capacity()
         } else {
@@ -100,8 +107,10 @@ impl<L: TimeLine> Bucket<L> {
         if amount > self.rate.capacity() {
             return Availability::Never;
         }
-        let conforms_at = self.level.algorithm.conforms_at(self.rate, amount);
-        if conforms_at <= self.rate.sub_nanos(now.max(self.charged_at)) {
+        let now = now.max(self.charged_at);
+        let level = self.level_for(now, amount, Duration::ZERO);
+        let conforms_at = level.algorithm.conforms_at(self.rate, amount);
+        if conforms_at <= self.rate.sub_nanos(now) {
             return Availability::Ready;
         }
         // Past the end of the time line.
@@ -112,6 +121,17 @@ impl<L: TimeLine> Bucket<L> {
     /// before it. `None` if `amount` exceeds the capacity.
     #[must_use]
     pub fn earliest(&self, now: Moment<L>, ahead: u64, amount: u64) -> Option<Moment<L>> {
+        self.earliest_after_reports(now, ahead, amount, Duration::ZERO)
+    }
+
+    /// As [`Bucket::earliest`], if the awaited reports take `guard` off their charges.
+    pub(super) fn earliest_after_reports(
+        &self,
+        now: Moment<L>,
+        ahead: u64,
+        amount: u64,
+        guard: Duration,
+    ) -> Option<Moment<L>> {
         if amount > self.rate.capacity() {
             return None;
         }
@@ -122,16 +142,50 @@ impl<L: TimeLine> Bucket<L> {
             (ahead, 0) => (ahead - 1, 1),
             (ahead, amount) => (ahead, amount),
         };
-        let mut conforms_at = self.level.algorithm.conforms_at(self.rate, amount);
+        let total = ahead.saturating_add(amount);
+        let level = self.level_for(now, total, guard);
+        let mut conforms_at = level.algorithm.conforms_at(self.rate, amount);
         if ahead > 0 {
             // The units ahead count from now plus the guard or later. Their delivery bound is not
-            // known yet.
+            // known yet. With a default guard, they do not delay a burst within the capacity.
+            let is_burst = !guard.is_zero() && total <= self.rate.capacity();
+            let ahead_from = if is_burst { now } else { now + self.guard };
             let tolerance =
                 self.rate.full_refill_time().saturating_sub(self.rate.refill_time(amount));
-            let unless_busy = self.rate.sub_nanos(now + self.guard).saturating_sub(tolerance);
+            let unless_busy = self.rate.sub_nanos(ahead_from).saturating_sub(tolerance);
             conforms_at = conforms_at.max(unless_busy).saturating_add(self.rate.refill_time(ahead));
         }
         Some(self.rate.round_up(conforms_at).unwrap_or(Moment::from_nanos(u64::MAX)).max(now))
+    }
+
+    /// The unconfirmed charges, if they have a default guard.
+    fn guarded(&self) -> Option<&UnconfirmedCharges<L>> {
+        self.unconfirmed.as_deref().filter(|unconfirmed| unconfirmed.is_guarded())
+    }
+
+    /// The level against which a charge is tested at `now`.
+    fn level_at(&self, now: Moment<L>) -> Cow<'_, FillLevel<L>> {
+        match self.guarded().filter(|_| self.level.counts_from > now) {
+            Some(guarded) => Cow::Owned(guarded.level_at(self.rate, now)),
+            None => Cow::Borrowed(&self.level),
+        }
+    }
+
+    /// See [`UnconfirmedCharges::level_for`].
+    fn level_for(&self, now: Moment<L>, amount: u64, guard: Duration) -> Cow<'_, FillLevel<L>> {
+        match self.guarded().filter(|_| self.level.counts_from > now) {
+            Some(guarded) => Cow::Owned(guarded.level_for(self.rate, now, amount, guard)),
+            None => Cow::Borrowed(&self.level),
+        }
+    }
+
+    /// As [`Bucket::charge`], for calls with a default guard, which [`Bucket::report`] shortens.
+    pub(super) fn charge_unreported(&mut self, now: Moment<L>, from: Moment<L>, amount: u32) {
+        if amount > 0 {
+            let after_level = || Box::new(UnconfirmedCharges::after(self.level.clone()));
+            self.unconfirmed.get_or_insert_with(after_level).begin_guarding();
+            self.charge(now, from, amount);
+        }
     }
 
     /// Counts `amount`. Its call starts by `from`. The caller has checked that it is available.
@@ -157,7 +211,12 @@ impl<L: TimeLine> Bucket<L> {
         if let Some(unconfirmed) = &mut self.unconfirmed {
             unconfirmed.record(self.rate, self.charged_at, now, from, amount);
         }
-        self.level.charge(self.rate, self.charged_at, from, amount);
+        if self.guarded().is_some() {
+            // Recording may have merged two charges.
+            self.recompute_level(self.charged_at);
+        } else {
+            self.level.charge(self.rate, self.charged_at, from, amount);
+        }
         self.recent.record(now, amount, refundable);
         let rate = self.rate;
         let level = self.drained_at().saturating_sub(self.rate.sub_nanos(self.charged_at));
@@ -167,17 +226,22 @@ impl<L: TimeLine> Bucket<L> {
     /// Counts the charge made at `charged_at` from `from` on, if that is earlier than before,
     /// because its call has started. Does nothing if the charge is not among the latest ones.
     pub fn record_start(&mut self, charged_at: Moment<L>, from: Moment<L>) {
+        self.report(self.charged_at, charged_at, from);
+    }
+
+    /// As [`Bucket::record_start`], for a report that arrives at `now`.
+    pub(super) fn report(&mut self, now: Moment<L>, charged_at: Moment<L>, from: Moment<L>) {
         if let Some(unconfirmed) = &mut self.unconfirmed {
             unconfirmed.record_start(charged_at, from + self.guard);
-            self.recompute_level();
+            self.recompute_level(now);
         }
     }
 
     /// Recomputes the level after a change to one of the unconfirmed charges.
-    fn recompute_level(&mut self) {
+    fn recompute_level(&mut self, now: Moment<L>) {
         if let Some(unconfirmed) = &mut self.unconfirmed {
             self.level = unconfirmed.level(self.rate);
-            if unconfirmed.fold_started(self.rate) {
+            if unconfirmed.fold_started(self.rate, now) {
                 self.unconfirmed = None;
             }
         }
@@ -192,17 +256,16 @@ impl<L: TimeLine> Bucket<L> {
         let Some(found) = self.recent.find(charged_at, amount.into()) else {
             return 0;
         };
-        let behind = self
-            .rate
-            .sub_nanos(self.level.counts_from)
-            .saturating_add(self.rate.refill_time(found.charged_after));
-        let left = self.rate.units_within(self.drained_at().saturating_sub(behind));
+        let left = match self.guarded() {
+            Some(guarded) => guarded.refundable(self.rate, charged_at, found.charged_after),
+            None => self.level.left_before(self.rate, found.charged_after),
+        };
         let refunded = u64::from(amount).min(found.refundable).min(left);
         self.recent.refund(found, refunded);
         match &mut self.unconfirmed {
             Some(unconfirmed) => {
                 unconfirmed.refund(self.rate, charged_at, refunded);
-                self.recompute_level();
+                self.recompute_level(self.charged_at);
             }
             None => self.level.refund(self.rate, refunded),
         }
@@ -222,16 +285,14 @@ impl<L: TimeLine> Bucket<L> {
     /// The units that have not leaked at `now`, rounded up.
     #[must_use]
     pub fn used(&self, now: Moment<L>) -> u64 {
-        self.charged_since(now.max(self.charged_at))
+        let now = now.max(self.charged_at);
+        self.level_at(now).charged_since(self.rate, now)
     }
 
     /// At least the units that were charged to count from `moment` or later. These are the units
     /// that leak after `moment`, because units leak in order.
     pub(super) fn charged_since(&self, moment: Moment<L>) -> u64 {
-        self.rate.units_covering(
-            self.drained_at()
-                .saturating_sub(self.rate.sub_nanos(moment.max(self.level.busy_since))),
-        )
+        self.level.charged_since(self.rate, moment)
     }
 
     /// The start and the amount of one charge that would leave an empty bucket as this one is.
@@ -271,19 +332,27 @@ impl<L: TimeLine> Bucket<L> {
     /// The other bucket only knows that `aⱼ + …` leak between `eⱼ` and the time at which it is
     /// empty. The maximum is at one of two ends: all units from the first time on, or the units
     /// left at the last time from there on. Counting these two parts yields the later one.
+    ///
+    /// Unconfirmed charges with a default guard stay unconfirmed, so that their reports still
+    /// count.
     pub(super) fn replaying_bucket(mut self, other: &Self) -> Self {
         let later = self.guard.saturating_sub(other.guard);
-        let all = other.charged_since(other.level.busy_since);
-        let last = other.charged_since(other.level.counts_from);
-        self.level.busy_since = other.level.busy_since + later;
+        let level = other.guarded().map_or(&other.level, UnconfirmedCharges::before);
+        let all = level.charged_since(other.rate, level.busy_since);
+        let last = level.charged_since(other.rate, level.counts_from);
+        self.level.busy_since = level.busy_since + later;
         for (from, amount) in
-            [(other.level.busy_since, all.saturating_sub(last)), (other.level.counts_from, last)]
+            [(level.busy_since, all.saturating_sub(last)), (level.counts_from, last)]
         {
             if amount > 0 {
                 self.level.count(self.rate, from + later, amount);
             }
         }
         self.drop_excess();
+        if let Some(guarded) = other.guarded() {
+            self.unconfirmed = Some(Box::new(guarded.moved_after(self.level.clone(), later)));
+            self.recompute_level(other.charged_at);
+        }
         self
     }
 

@@ -65,6 +65,18 @@ impl<L: TimeLine> FillLevel<L> {
         self.algorithm.conforms_at(rate, rate.capacity())
     }
 
+    /// The units that leak after `moment`, rounded up.
+    pub(super) fn charged_since(&self, rate: RefillRate, moment: Moment<L>) -> u64 {
+        let since = rate.sub_nanos(moment.max(self.busy_since));
+        rate.units_covering(self.drained_at(rate).saturating_sub(since))
+    }
+
+    /// The units before the last `later` units that had not leaked when the last began to count.
+    pub(super) fn left_before(&self, rate: RefillRate, later: u64) -> u64 {
+        let behind = rate.sub_nanos(self.counts_from).saturating_add(rate.refill_time(later));
+        rate.units_within(self.drained_at(rate).saturating_sub(behind))
+    }
+
     /// Counts `amount`, charged at `charged_at`, from `from` on.
     pub(super) fn charge(
         &mut self,

@@ -34,7 +34,7 @@ impl LimitEntry {
     fn earliest_for(
         &self,
         start: LedgerTime,
-        leased_until: LedgerTime,
+        limiter: &Limiter,
         ahead: &impl Fn(Niceness) -> Cost,
         calls_ahead: usize,
         cost: Cost,
@@ -48,7 +48,7 @@ impl LimitEntry {
             return None;
         }
         if self.reserved > 0 && self.amount(needed) > self.unreserved() {
-            return Some(leased_until);
+            return Some(limiter.leased_until());
         }
         let kept = if self.amount(cost) == 0 { 0 } else { self.kept_from(niceness) };
         let amount = self.amount(needed) - kept;
@@ -67,11 +67,13 @@ impl LimitEntry {
         });
         let reported = reported.unwrap_or(LedgerTime::END);
         if !self.is_lowered() {
-            return Some(self.earliest(start, before, amount)?.min(reported));
+            return Some(
+                self.earliest(start, before, amount, limiter.reported_through)?.min(reported),
+            );
         }
         // If a reading has lowered the count, no call takes more than that whole count.
         let most = self.count().saturating_mul(calls_ahead as u64).saturating_add(kept);
-        let at = self.earliest(start, before.min(most), amount)?;
+        let at = self.earliest(start, before.min(most), amount, limiter.reported_through)?;
         Some(at.min(reported).min(self.stops_until(start, self.amount(cost), niceness)))
     }
 }
@@ -217,8 +219,7 @@ impl Limiter {
         niceness: Niceness,
     ) -> Option<LedgerTime> {
         self.entries.iter().filter(|entry| counts(&entry.limit)).try_fold(start, |latest, entry| {
-            let at =
-                entry.earliest_for(start, self.leased_until(), ahead, calls_ahead, cost, niceness);
+            let at = entry.earliest_for(start, self, ahead, calls_ahead, cost, niceness);
             at.map(|at| latest.max(at))
         })
     }

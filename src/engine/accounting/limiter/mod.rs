@@ -58,8 +58,8 @@ mod whole_charges;
 
 use std::time::Duration;
 
-pub(crate) use self::arrival::GuardTimes;
-pub use self::arrival::{CallsReport, Returned};
+pub use self::arrival::{CallsReport, Returned, WindowExcess};
+pub(crate) use self::arrival::{DefaultGuard, GuardTimes};
 pub use self::availability::Availability;
 pub use self::bucket::Bucket;
 pub(crate) use self::budget::{Authority, Capacity};
@@ -165,6 +165,12 @@ pub struct Limiter {
     /// See [`Limiter::merge_closest`].
     #[cfg_attr(feature = "serde", serde(default, with = "Since::<20>"))]
     merges_closest: bool,
+    /// See [`Limiter::guard_every_limit`].
+    #[cfg_attr(feature = "serde", serde(default, with = "Since::<20>"))]
+    guards_every_limit: bool,
+    /// See [`Limiter::note_reported_through`]. Always zero in the ledger.
+    #[cfg_attr(feature = "serde", serde(skip))]
+    reported_through: LedgerTime,
 }
 
 impl Limiter {
@@ -260,12 +266,12 @@ impl Limiter {
 
     /// Charges `cost` to every limit. The caller has checked [`Limiter::available`].
     pub fn charge(&mut self, charge: Charge, cost: Cost) {
-        let counts_by_call = self.counts_by_call;
+        let Self { counts_by_call, guards_every_limit, .. } = *self;
         for entry in self.all_mut() {
             let amount = entry.charged_amount(cost);
             entry.end_overflow(charge.stamp);
             if counts_by_call {
-                entry.charge_unreported(charge, amount);
+                entry.charge_unreported(charge, amount, guards_every_limit);
             } else {
                 entry.state.charge(charge.stamp, charge.counted_from(), amount);
             }
@@ -386,11 +392,12 @@ impl Limiter {
     pub fn usage(&self, now: LedgerTime) -> impl Iterator<Item = (RateLimit, u64)> + '_ {
         let leased = self.reservation.as_ref().filter(|leases| leases.until > now);
         let leased = leased.map_or(Share::ZERO, |leases| leases.leased);
+        let guarded = self.lease_guard();
         let used = move |entry: &LimitEntry| {
             if entry.limit.is_concurrent() {
                 return self.held(now);
             }
-            entry.state.used(now).saturating_add(leased.units_of(&entry.limit))
+            entry.state.used(now).saturating_add(leased.units_of(&guarded(entry.limit)))
         };
         self.entries.iter().map(move |entry| (entry.limit, used(entry)))
     }

@@ -170,14 +170,22 @@ impl LimitEntry {
 }
 
 impl Limiter {
+    /// Returns a function that gives a limit the guard of leased calls. Their ends are not seen, so
+    /// they count as steadily slow calls.
+    pub(super) fn lease_guard(&self) -> impl Fn(RateLimit) -> RateLimit + use<> {
+        let is_guarded = self.guards_every_limit;
+        move |limit| if is_guarded { limit.with_steady_guard() } else { limit }
+    }
+
     /// Replaces the reservation at `at`. What the leases have given up counts from then on.
     pub fn reserve(&mut self, at: LedgerTime, reservation: Option<Reservation>) {
         let previous = std::mem::replace(&mut self.reservation, reservation.map(Box::new));
         let leased = |of: Option<&Reservation>| of.map_or(Share::ZERO, |of| of.leased);
         let before = leased(previous.as_deref());
         let after = leased(reservation.as_ref());
+        let guarded = self.lease_guard();
         for entry in self.entries.iter_mut().chain(&mut self.replaced) {
-            let limit = entry.limit;
+            let limit = guarded(entry.limit);
             entry.reserve(reservation.map_or(0, |of| of.units_of(&limit)), at);
             let given_up = before.units_of(&limit).saturating_sub(after.units_of(&limit));
             if !Fault::EndedLeaseForgotten.is_planted() {
@@ -189,8 +197,9 @@ impl Limiter {
     /// Reserves the same in limits that were added.
     pub(super) fn reserve_in_new_limits(&mut self, now: LedgerTime) {
         let Some(reservation) = self.reservation.as_deref().copied() else { return };
+        let guarded = self.lease_guard();
         for entry in self.entries.iter_mut().chain(&mut self.replaced) {
-            entry.reserve(reservation.units_of(&entry.limit), now);
+            entry.reserve(reservation.units_of(&guarded(entry.limit)), now);
         }
     }
 
@@ -212,11 +221,12 @@ impl Limiter {
     /// up their burst.
     #[must_use]
     pub fn can_lease(&self, now: LedgerTime, total: Share) -> bool {
+        let guarded = self.lease_guard();
         self.entries.iter().all(|entry| {
             let count = u64::from(entry.limit.leasable_count());
             let charged =
                 if entry.limit.algorithm().is_bucket() { 0 } else { entry.state.used(now) };
-            total.units_of(&entry.limit).saturating_add(charged) <= count
+            total.units_of(&guarded(entry.limit)).saturating_add(charged) <= count
         })
     }
 }

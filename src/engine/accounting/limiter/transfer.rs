@@ -113,7 +113,9 @@ impl Limiter {
         };
         counted = coarse(counted, limit.span());
         if let Some(leases) = &self.reservation {
-            counted.push(Counted::new(leases.leased.units_of(&limit), leases.until, &limit, now));
+            let guarded = self.lease_guard();
+            let units = leases.leased.units_of(&guarded(limit));
+            counted.push(Counted::new(units, leases.until, &limit, now));
         }
         counted.retain(|units| units.amount > 0 && !units.remaining.is_zero());
         counted

@@ -417,8 +417,9 @@ impl RateLimit {
 
     /// The margin for network latency between the worker and the platform.
     ///
-    /// The default is 0.5 % of the window, from 10 ms to 100 ms, plus 1/2000 of the window for
-    /// clocks that run at different rates.
+    /// The default adapts to each call, up to half of the window. This method then returns its
+    /// lower bound, which only a call that has returned can get: 0.5 % of the window, from 10 ms to
+    /// 100 ms, plus 1/2000 of the window for clocks that run at different rates.
     #[must_use]
     pub fn guard(&self) -> Duration {
         self.configured_guard().unwrap_or_else(|| self.default_guard())
@@ -440,15 +441,20 @@ impl RateLimit {
         self.window() / 2000
     }
 
-    /// The guard for a call whose duration is reported. The lesser of this guard and the duration
-    /// counts, so the guard can be generous: by default a sixth of the window, at most 1 s, and at
-    /// least [`RateLimit::guard`]. The default grows to half of the window for a call that is
-    /// slower than others.
+    /// The guard of a steadily slow call, and of a call whose end is not seen. A call that returns
+    /// sooner counts only until then, so the guard can be generous: by default a sixth of the
+    /// window, at most 1 s, and at least [`RateLimit::guard`]. The default grows to half of the
+    /// window for a call that is slower than others, and in the first window.
     // The engine's comments call this the steady guard, and `delayed_guard` the longest guard.
     #[must_use]
     pub fn longest_guard(&self) -> Duration {
         let generous = || (self.window() / 6).min(Duration::from_secs(1)).max(self.default_guard());
         self.configured_guard().unwrap_or_else(generous)
+    }
+
+    /// The same limit with [`RateLimit::longest_guard`] as its stated guard.
+    pub(crate) fn with_steady_guard(self) -> Self {
+        self.with_guard(self.longest_guard()).unwrap_or(self)
     }
 
     /// The guard of a call that is delayed or not reported. The default is half of the window, and

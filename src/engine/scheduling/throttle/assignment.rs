@@ -36,7 +36,7 @@ pub(super) struct Assignment<'a, T> {
 impl<T> Assignment<'_, T> {
     /// Grants the slots of a verdict.
     pub(super) fn assign_new(&mut self, slots: ChargedSlots, workers: &impl Workers<T>) {
-        self.supply.track(self.now, &slots, None);
+        self.supply.track(self.now, &slots, None, &[]);
         self.assign(slots, workers);
     }
 
@@ -83,7 +83,7 @@ impl<T> Assignment<'_, T> {
         };
         let first_effect = self.effects.len();
         let is_following = self.supply.limiter().is_following();
-        self.supply.track(now, &slots, scope_terms.times);
+        self.supply.track(now, &slots, scope_terms.times, &scope_terms.default_guards);
         for waiter in recipients {
             let cost = waiter.terms.cost;
             let charged = slots.cost;

@@ -57,6 +57,7 @@ impl Mirror {
         limiter.use_newest_rules();
         limiter.count_by_call();
         limiter.merge_closest();
+        limiter.guard_every_limit();
         Self {
             trackers: BudgetTrackers::of(&limiter),
             limiter,
@@ -351,6 +352,12 @@ impl Mirror {
         self.forget_refusal();
     }
 
+    /// See [`Limiter::note_reported_through`].
+    #[inline]
+    pub(super) fn note_reported_through(&mut self, stamp: LedgerTime) {
+        self.limiter.note_reported_through(stamp);
+    }
+
     /// Reserves capacity for clients' leases, as the ledger has done at `stamp`.
     pub(super) fn reserve(&mut self, stamp: LedgerTime, reservation: Option<Reservation>) {
         self.limiter.reserve(stamp, reservation);
@@ -506,6 +513,7 @@ mod tests {
             returned: None,
             excess: Duration::ZERO,
             unreported: Cost::ZERO,
+            lesser_excesses: Vec::new(),
         };
         let reconciled =
             |refunded| AdjustmentOutcome::Reconciled { charge, refunded, overage: Cost::ZERO };

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use crate::accounting::limiter::{CallsReport, GuardTimes, Returned};
+use crate::accounting::limiter::{CallsReport, GuardTimes, Returned, WindowExcess};
 use crate::base::time::{Nanos, nanos_of};
 use crate::model::cost::Cost;
-use crate::model::grant::{CallReport, Charge, GrantNumber};
+use crate::model::grant::{Charge, GrantNumber};
 use crate::model::scope::{ScopeName, Scoping};
 
 /// Reported times are rounded up to this part of the window, so that calls with similar times share
@@ -41,13 +41,12 @@ pub(super) struct PendingCharge {
     unreported_in_scopes: BTreeMap<ScopeName, Cost>,
     /// The highest reported age of a grant at the start of its call.
     latest: Option<Duration>,
-    /// The highest age of a grant when its call had returned, among the calls that report their
-    /// duration.
+    /// The highest age of a grant when its call had returned.
     returned_by: Option<Duration>,
     /// The most by which a reported call may have been delayed.
     excess: Duration,
-    /// Whether a call was reported without its duration.
-    lacks_duration: bool,
+    /// See [`CallsReport::lesser_excesses`].
+    lesser_excesses: Vec<WindowExcess>,
     /// Whether the gateway makes a call. A stated guard then counts in full, because a platform may
     /// count a call only after its response has begun.
     pub has_forwarded_call: bool,
@@ -65,7 +64,7 @@ impl PendingCharge {
             latest: None,
             returned_by: None,
             excess: Duration::ZERO,
-            lacks_duration: false,
+            lesser_excesses: Vec::new(),
             has_forwarded_call: false,
         }
     }
@@ -105,20 +104,34 @@ impl PendingCharge {
         self.unreported = self.unreported - cost;
     }
 
-    /// Adds the report of a call, which may have been delayed by `excess`.
+    fn fine_step(&self) -> Duration {
+        (self.times.window / STEPS_PER_WINDOW).clamp(SHORTEST_STEP, LONGEST_STEP)
+    }
+
+    /// Adds a call that started when its grant had this `age`, and took at most `duration`.
     #[inline]
-    pub(super) fn record(&mut self, CallReport { age, duration }: CallReport, excess: Duration) {
-        let fine_step = (self.times.window / STEPS_PER_WINDOW).clamp(SHORTEST_STEP, LONGEST_STEP);
-        let step = fine_step.max(self.kept_for.get() / STEPS_PER_PREFETCH);
+    pub(super) fn record(&mut self, age: Duration, duration: Duration) {
+        let step = self.fine_step().max(self.kept_for.get() / STEPS_PER_PREFETCH);
         self.latest = Some(raised(self.latest, age, step));
-        match duration {
-            Some(duration) => {
-                let returned_at = age.saturating_add(duration);
-                self.returned_by = Some(raised(self.returned_by, returned_at, step));
-            }
-            None => self.lacks_duration = true,
+        self.returned_by = Some(raised(self.returned_by, age.saturating_add(duration), step));
+    }
+
+    /// Adds by how much a call may have been delayed, according to the history of each window.
+    #[inline]
+    pub(super) fn record_excesses(&mut self, excesses: impl Iterator<Item = WindowExcess> + Clone) {
+        let highest = excesses.clone().map(|each| each.excess).max().unwrap_or_default();
+        if highest.is_zero() {
+            return;
         }
-        self.excess = raised(Some(self.excess), excess, fine_step);
+        let step = self.fine_step();
+        let highest = raised(Some(self.excess), highest, step);
+        let with_earlier_calls = |WindowExcess { window, excess }| {
+            let earlier = WindowExcess::find(&self.lesser_excesses, window).unwrap_or(self.excess);
+            WindowExcess { window, excess: raised(Some(earlier), excess, step) }
+        };
+        let lesser = excesses.map(with_earlier_calls).filter(|each| each.excess < highest);
+        self.lesser_excesses = lesser.collect();
+        self.excess = highest;
     }
 
     #[inline]
@@ -129,13 +142,14 @@ impl PendingCharge {
     /// The report for the connection's account.
     #[inline]
     pub(super) fn report(&self) -> CallsReport {
-        let is_complete = !self.lacks_duration && !self.has_forwarded_call;
+        let is_complete = !self.has_forwarded_call;
         CallsReport {
             charge: self.charge,
             age: self.latest.unwrap_or_default(),
             returned: self.returned_by.map(|by| Returned { by, is_complete }),
             excess: self.excess,
             unreported: self.unreported,
+            lesser_excesses: self.lesser_excesses.clone(),
         }
     }
 

@@ -16,9 +16,9 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use super::durations::Durations;
+use super::durations::Histories;
 use super::pending_charge::PendingCharge;
-use crate::accounting::limiter::{CallsReport, Limiter, MAX_RUNS};
+use crate::accounting::limiter::{CallsReport, DefaultGuard, Limiter, MAX_RUNS};
 use crate::base::fault::Fault;
 use crate::base::growth::reserve_one;
 use crate::base::time::LedgerTime;
@@ -45,8 +45,9 @@ pub(super) struct Reports {
     unsent: Vec<CallsReport>,
     /// When the oldest unsent report has waited long enough.
     due_at: LedgerTime,
-    /// `None` until the connection has made a call.
-    durations: Option<Durations>,
+    /// The stamp of the newest charge that was tracked.
+    newest_stamp: LedgerTime,
+    histories: Histories,
 }
 
 /// The reports for the accounts of a call, after the call was reported or its slot was returned.
@@ -60,14 +61,19 @@ impl Reports {
     /// Creates the reports of a connection whose state in the ledger is `limiter`.
     pub(super) fn new(limiter: &Limiter) -> Self {
         let has_made_calls = limiter.empty_at() > LedgerTime::ZERO;
-        Self { durations: has_made_calls.then(Durations::continuing), ..Self::default() }
+        let histories = if has_made_calls { Histories::continuing() } else { Histories::default() };
+        Self { histories, ..Self::default() }
     }
 
-    /// Begins to track the newest charge.
-    pub(super) fn track(&mut self, pending: PendingCharge) {
-        let PendingCharge { charge, times, .. } = pending;
-        let durations = self.durations.get_or_insert_with(|| Durations::starting(charge.stamp));
-        durations.charged(charge, times.window);
+    /// Begins to track the newest charge, whose limits have these default guards.
+    pub(super) fn track(
+        &mut self,
+        pending: PendingCharge,
+        guards: impl Iterator<Item = DefaultGuard>,
+    ) {
+        let charge = pending.charge;
+        self.newest_stamp = charge.stamp;
+        self.histories.charged(charge, guards);
         // A limiter's window distinguishes no more than this number of charges.
         if self.pending.len() == MAX_RUNS {
             self.pending.pop_front();
@@ -85,6 +91,13 @@ impl Reports {
 
     pub(super) fn has_pending(&self) -> bool {
         !self.pending.is_empty()
+    }
+
+    /// The stamp up to which no charge awaits a report.
+    #[inline]
+    pub(super) fn reported_through(&self) -> LedgerTime {
+        let before = |oldest: &PendingCharge| oldest.charge.stamp.saturating_sub(ROUNDING);
+        self.pending.front().map_or(self.newest_stamp, before)
     }
 
     /// The charge, if reports of its calls are missing.
@@ -158,12 +171,13 @@ impl Reports {
         if let Some(CallReport { age, duration }) = report {
             let is_faulty = Fault::StartReportedTooEarly.is_planted();
             let age = if is_faulty { Duration::ZERO } else { age.saturating_add(ROUNDING) };
-            let excess = duration.zip(self.durations.as_mut()).map(|(duration, durations)| {
-                // A call that has failed reports no real duration, but has run only until now.
-                let longest = now.saturating_since(charge.stamp);
-                durations.excess(charge.stamp, duration, &pending.times).min(longest)
-            });
-            pending.record(CallReport { age, duration }, excess.unwrap_or_default());
+            let duration =
+                duration.or(Fault::UnseenCallUnguarded.is_planted().then_some(Duration::ZERO));
+            pending.record(age, duration.unwrap_or(CallReport::UNFINISHED));
+            if let Some(duration) = duration {
+                self.histories.record(charge.stamp, duration);
+            }
+            pending.record_excesses(self.histories.excesses(now, charge.stamp, duration));
         }
         let scopes = Scoping::scopes_of(call.scoping.as_ref()).iter().map(|scope| scope.name());
         let scopes = scopes.filter_map(|name| Some((name.clone(), pending.report_in(name)?)));
@@ -193,7 +207,7 @@ impl Reports {
         if self.unsent.is_empty() {
             self.due_at = now + delay_of(pending);
         }
-        add_report(&mut self.unsent, report);
+        add_report(&mut self.unsent, report.clone());
         if pending.is_complete() {
             self.pending.remove(index);
         }
@@ -210,9 +224,7 @@ impl Reports {
 #[inline]
 pub(super) fn add_report(unsent: &mut Vec<CallsReport>, report: CallsReport) {
     match unsent.last_mut() {
-        Some(last) if CallsReport { unreported: report.unreported, ..*last } == report => {
-            *last = report;
-        }
+        Some(last) if last.has_times_of(&report) => *last = report,
         Some(_) => unsent.push(report),
         None => *unsent = vec![report],
     }
@@ -229,6 +241,8 @@ fn is_lost(pending: &PendingCharge, now: LedgerTime) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::iter::empty;
+
     use super::*;
     use crate::accounting::limiter::GuardTimes;
     use crate::model::grant::Sequence;
@@ -243,7 +257,7 @@ mod tests {
         let numbers = [(); 4].map(|()| sequence.next_grant());
         let mut reports = Reports::default();
         let times = GuardTimes::of(&RateLimit::new(4, ms(1_000)).unwrap());
-        reports.track(PendingCharge::new(charge, Cost::of(4), times, Duration::ZERO));
+        reports.track(PendingCharge::new(charge, Cost::of(4), times, Duration::ZERO), empty());
         for number in numbers {
             let call = AwaitedCall { number, cost: Cost::ONE, scoping: None };
             reports.pending_mut(charge).unwrap().add_call(call);
@@ -274,7 +288,7 @@ mod tests {
         let times = GuardTimes::of(&RateLimit::new(10_000, ms(1_000)).unwrap());
         let mut sequence = Sequence::default();
         let mut reports = Reports::default();
-        reports.track(PendingCharge::new(charge, Cost::of(100), times, ms(500)));
+        reports.track(PendingCharge::new(charge, Cost::of(100), times, ms(500)), empty());
         for call in 0..100 {
             let number = sequence.next_grant();
             let awaited = AwaitedCall { number, cost: Cost::ONE, scoping: None };

@@ -21,7 +21,7 @@ use super::reports::{NewReports, Reports};
 use super::returns::Returns;
 use super::slow_share::SlowShare;
 use crate::accounting::ledger::{Action, AdjustmentOutcome, Charged, Demand, SlotReturn, Verdict};
-use crate::accounting::limiter::{GuardTimes, Limiter};
+use crate::accounting::limiter::{CallsReport, DefaultGuard, GuardTimes, Limiter};
 use crate::base::time::{LedgerTime, Timestamp};
 use crate::model::cost::Cost;
 use crate::model::grant::{CallReport, Charge, GrantNumber};
@@ -251,8 +251,14 @@ impl SlotSupply {
 
     fn report_unused(&mut self, now: LedgerTime, charge: Charge, cost: Cost) {
         if let Some(report) = self.reports.return_unused(now, charge, cost) {
-            self.mirror.record_report(now, &report);
+            self.record_report(now, &report);
         }
+    }
+
+    #[inline]
+    fn record_report(&mut self, now: LedgerTime, report: &CallsReport) {
+        self.mirror.record_report(now, report);
+        self.mirror.note_reported_through(self.reports.reported_through());
     }
 
     /// Counts a grant, to estimate how many slots to prefetch.
@@ -265,16 +271,26 @@ impl SlotSupply {
     }
 
     /// Begins to await the reports of the calls of new slots, unless no limit needs reports.
-    pub(super) fn track(&mut self, now: Now, slots: &ChargedSlots, of_scopes: Option<GuardTimes>) {
+    pub(super) fn track(
+        &mut self,
+        now: Now,
+        slots: &ChargedSlots,
+        times_of_scopes: Option<GuardTimes>,
+        guards_of_scopes: &[DefaultGuard],
+    ) {
         if slots.charge.delivery.is_zero() {
             return;
         }
         self.is_lightly_used = self.mirror.is_lightly_used(now.ledger);
-        let all = self.limiter().guard_times().into_iter().chain(of_scopes);
+        let all = self.limiter().guard_times().into_iter().chain(times_of_scopes);
         if let Some(times) = all.reduce(GuardTimes::and) {
             let kept_until = slots.prefetched_until.unwrap_or(now.local);
             let kept_for = kept_until.saturating_since(now.local);
-            self.reports.track(PendingCharge::new(slots.charge, slots.cost, times, kept_for));
+            let guards = self.mirror.limiter().default_guards();
+            self.reports.track(
+                PendingCharge::new(slots.charge, slots.cost, times, kept_for),
+                guards.chain(guards_of_scopes.iter().copied()),
+            );
         }
     }
 
@@ -305,7 +321,7 @@ impl SlotSupply {
         report: Option<CallReport>,
     ) -> Option<NewReports> {
         let reports = self.reports.slot_ended(now.ledger, charge, number, report)?;
-        self.mirror.record_report(now.ledger, &reports.connection);
+        self.record_report(now.ledger, &reports.connection);
         if !self.slow_share.release(number) && report.is_some() {
             self.slow_share.note_prompt_call(now.ledger, self.mirror.limiter());
         }

@@ -63,6 +63,30 @@
     - program: done a
     - {client: done a, started_age: true, duration: measured}
 
+- name: the end of a permit reports the return of its call
+  needs: [start-reports]
+  steps:
+    - program: acquire w a
+    - client: acquire w a
+    - {node: granted a, age: 5, report_start: true, report_within: 50}
+    - result: granted a
+    - program: start a
+    - {time: passes, seconds: 0.3}
+    - expect: nothing
+    - program: done a
+    - {client: done a, started_age: true, duration: measured}
+
+- name: without a start, the duration of a permit's call counts from its grant
+  needs: [start-reports]
+  steps:
+    - program: acquire w a
+    - client: acquire w a
+    - {node: granted a, age: 5, report_start: true, report_within: 50}
+    - result: granted a
+    - {time: passes, seconds: 0.3}
+    - program: done a
+    - {client: done a, started_age: true, duration: since_grant}
+
 - name: a call that fails may still be on its way
   needs: [start-reports]
   fixed_by: [7d5fe33]

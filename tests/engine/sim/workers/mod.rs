@@ -1,5 +1,6 @@
 //! Slow workers with default margins: stalls, busy event loops, and delays before a call arrives.
 
+mod equal_guards;
 mod late;
 mod neutral;
 mod run;
@@ -9,6 +10,7 @@ use std::time::Duration;
 
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
+use turnstile_engine::model::algorithm::Algorithm;
 use turnstile_engine::model::cost::Dimension;
 use turnstile_engine::model::rate::{Limits, RateLimit};
 
@@ -224,6 +226,9 @@ fn run_seed(seed: u64) {
         let made_at = ms(random.random_range(0..spread));
         Call { made_at, worker: workers[worker].clone(), ..call(n, delay, answer) }
     });
-    let run = change.apply(Run::new(limit, calls)).finish();
-    assert_eq!(run.refused(limit), 0, "seed {seed}: {limit}, {change:?}, {workers:?}");
+    let calls = Vec::from_iter(calls);
+    for limit in [limit, limit.with_algorithm(Algorithm::TokenBucket)] {
+        let run = change.apply(Run::new(limit, calls.clone())).finish();
+        assert_eq!(run.refused(limit), 0, "seed {seed}: {limit}, {change:?}, {workers:?}");
+    }
 }

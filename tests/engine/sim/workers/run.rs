@@ -27,6 +27,8 @@ pub struct Call {
     /// The time from that arrival to the answer.
     pub answer: Duration,
     pub loses_report: bool,
+    /// Whether only the start is reported, as over HTTP or for a permit of release 0.5.0.
+    pub has_unseen_end: bool,
 }
 
 enum Event {
@@ -143,14 +145,31 @@ impl Run {
         self
     }
 
-    /// How many calls have arrived when the platform's window was full.
+    /// How many calls have arrived when the platform's window or bucket was full.
     pub fn refused(&self, limit: RateLimit) -> usize {
+        if limit.algorithm().is_bucket() {
+            return self.refused_by_bucket(limit);
+        }
         let later = self.arrivals.iter().skip(limit.request_count().get() as usize);
         self.arrivals
             .iter()
             .zip(later)
             .filter(|(one, next)| **next - **one < limit.window())
             .count()
+    }
+
+    fn refused_by_bucket(&self, limit: RateLimit) -> usize {
+        let interval = limit.window() / limit.request_count().get();
+        let mut drained_at = Duration::ZERO;
+        let is_refused = |arrival: &&Duration| {
+            let with_call = drained_at.max(**arrival) + interval;
+            let fits = with_call <= **arrival + limit.window();
+            if fits {
+                drained_at = with_call;
+            }
+            !fits
+        };
+        self.arrivals.iter().filter(is_refused).count()
     }
 
     /// The percentage of the limit that a backlog has used after its first window.
@@ -323,7 +342,9 @@ impl Run {
         let mut duration = at - now;
         let waits_for_end =
             grant.start_report == StartReport::AtEnd && grant.report_within.is_zero();
-        if !waits_for_end && duration > grant.report_within {
+        if call.has_unseen_end {
+            at = now;
+        } else if !waits_for_end && duration > grant.report_within {
             at = call.worker.next_turn(now + grant.report_within);
             duration = CallReport::UNFINISHED;
         }
@@ -332,7 +353,7 @@ impl Run {
             charge: grant.charge,
             grant_number: grant.grant_number,
             age: self.owner.now.saturating_since(grant.proposed_at),
-            duration: (!grant.report_within.is_zero()).then_some(duration),
+            duration: (!grant.report_within.is_zero() && !call.has_unseen_end).then_some(duration),
         };
         let Request { session, sent_in, .. } = self.requests[number];
         self.schedule(at, Event::Report(report, session, sent_in));

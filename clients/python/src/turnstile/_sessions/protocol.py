@@ -236,7 +236,7 @@ class SessionProtocol:
             done.request_id, done.keeps_hold = slot.request_id, slot.grant.lease_nanos > 0
             if (age := slot.started_age) is not None and not slot.is_reported:
                 set_duration(done.started_age, age)
-                if slot.is_whole_call:
+                if slot.has_duration:
                     set_duration(done.duration, slot.duration)
             self._send(request)
 

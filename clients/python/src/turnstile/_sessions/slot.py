@@ -59,23 +59,21 @@ class SessionSlot:
         return self._lease
 
     def start(self) -> None:
-        """Records the start of the call, and reports it if other requests wait or it lasts."""
+        """Records the start of the call. Its report waits for :meth:`end_call`, as long as the node
+        allows.
+        """
         held = self._held
         if not self.grant.delivery_nanos:
             return
+        if self.grant.report_within_nanos:
+            held.has_duration = True
+            held.report_at = time.monotonic() + self.grant.report_within_nanos / NANOS
         # Requests may arrive during a long call, and must not get its slot before its guard ends.
         if self.grant.report_start or held.report_at is not None:
             self._session.report_start(held)
         # Measured last: waking the session's thread can delay this thread, and the reported age
         # must not be below the true one.
         held.started_age = self.grant.age_nanos()
-
-    def start_call(self) -> None:
-        """Same as :meth:`start`, but the report may wait for :meth:`end_call`."""
-        self._held.is_whole_call = True
-        if self.grant.report_within_nanos:
-            self._held.report_at = time.monotonic() + self.grant.report_within_nanos / NANOS
-        self.start()
 
     def mark_arrived(self) -> None:
         """Ends the duration of the call, which has certainly reached its platform."""
@@ -85,7 +83,16 @@ class SessionSlot:
 
     def end_call(self, *, has_returned: bool) -> None:
         """Ends the request, and reports the duration of its call."""
-        if has_returned:
+        if self._is_done:
+            return
+        held, grant = self._held, self.grant
+        if held.started_age is None and grant.report_within_nanos:
+            # The call may have started at any time since the grant has arrived.
+            if has_returned:
+                held.duration = min(time.monotonic_ns() - held.received_at, held.duration)
+            held.has_duration = True
+            held.started_age = min(grant.age_nanos(), grant.delivery_nanos)
+        elif has_returned:
             self.mark_arrived()
         self.done()
 
@@ -114,7 +121,7 @@ class SessionSlot:
     def postpone(self) -> Callable[[], bool]:
         """Ends the request, whose call has not started after all."""
         grant, held = self.grant, self._held
-        held.is_whole_call = False
+        held.has_duration = False
         if grant.report_start and held.report_at is None:
             # The node counts the slot from the start that was reported.
             self.done()
@@ -158,7 +165,8 @@ class SessionSlot:
             count = getattr(usage, field)
             if count is not None:
                 setattr(message.usage, field, count)
-        self.done()
+        # A caller that knows the used tokens has the answer of its platform.
+        self.end_call(has_returned=True)
         # A unary call, because it can be sent again to another node if this one fails.
         expires_at = time.monotonic() + _RECONCILE_TIMEOUT_SECONDS
         call = UnaryCall("Reconcile", message.SerializeToString(), expires_at)

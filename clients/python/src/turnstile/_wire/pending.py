@@ -52,8 +52,8 @@ class HeldSlot:
     """An upper bound of the grant's age when its call started, in nanoseconds. ``None`` while it is
     unknown.
     """
-    is_whole_call: bool = False
-    """Whether the client runs the call, and so reports its duration."""
+    has_duration: bool = False
+    """Whether the report of the call includes ``duration``."""
     is_reported: bool = False
     """Whether ``started_age`` was sent to the node."""
     is_ending: bool = False

@@ -248,7 +248,7 @@ class _BaseCall(ABC):
         """Ends the attempt before a retry, if the adaptor has not seen how it ended."""
         permit, self._permit = self._permit, None
         if permit is not None:
-            permit.done()
+            permit._end_early()
 
     @contextmanager
     def _waiting(self, grace: float = 0) -> Iterator[dict[str, Any]]:

@@ -16,7 +16,7 @@ use crate::cli::lab::platform::ConnectionReport;
 use crate::cli::palette::{Ink, Palette};
 
 /// The part of the limit that steady clients are expected to use at least.
-const LEAST_USED: f64 = 0.9;
+const LEAST_USED: f64 = 0.78;
 
 /// How long clients must be steady, so that their calls show how much they use.
 const SHORTEST_STEADY: Duration = Duration::from_secs(3);

@@ -88,18 +88,21 @@ impl<L: TimeLine> SlidingWindow<L> {
 
     /// As [`SlidingWindow::earliest`], if the awaited reports take `guard` off their runs. A wait
     /// must not be refused because of a margin that is about to end. A report is awaited until the
-    /// time from which its run counts.
+    /// time from which its run counts, if its charge was made after `reported_through`.
     pub(in crate::accounting::limiter) fn earliest_after_reports(
         &self,
         now: Moment<L>,
         ahead: u64,
         amount: u64,
         guard: Duration,
+        reported_through: Moment<L>,
     ) -> Option<Moment<L>> {
         if !self.splits_charges {
             return self.earliest(now, ahead, amount);
         }
-        let is_awaited = |run: &&Run<L>| run.from > now && run.from > run.charged_at + guard;
+        let is_awaited = |run: &&Run<L>| {
+            run.charged_at > reported_through && run.from > now.max(run.charged_at + guard)
+        };
         let future = self.runs.range(self.runs.partition_point(|run| run.from <= now)..);
         let awaited =
             future.filter(is_awaited).map(|run| (run.from.saturating_sub(guard), run.amount));

@@ -19,7 +19,7 @@ use super::proposal::ProposedScope;
 use super::requests::{EntryId, State};
 use super::{Lanes, MAX_MOVES_PER_PLAN, StepContext};
 use crate::accounting::ledger::{ScopedVerdict, SlotReturn, Verdict};
-use crate::accounting::limiter::GuardTimes;
+use crate::accounting::limiter::{DefaultGuard, GuardTimes};
 use crate::base::time::LedgerTime;
 use crate::model::cost::Cost;
 use crate::model::grant::{CallReport, Charge, Sequence};
@@ -41,6 +41,8 @@ pub(in crate::scheduling::throttle) struct ScopeTerms {
     pub guard: Duration,
     /// Set if any scope has a use for reports of calls.
     pub times: Option<GuardTimes>,
+    /// The default guards of the scopes, without duplicates.
+    pub default_guards: Vec<DefaultGuard>,
     /// Whether any scope is more than lightly used.
     pub is_busy: bool,
     /// Until when the charge counts in any scope.
@@ -151,6 +153,11 @@ impl Lanes {
                 scope_terms.guard = scope_terms.guard.max(mirror.limiter().guard());
                 scope_terms.times =
                     Some(scope_terms.times.map_or(times, |others| others.and(times)));
+                for guard in mirror.limiter().default_guards() {
+                    if !scope_terms.default_guards.contains(&guard) {
+                        scope_terms.default_guards.push(guard);
+                    }
+                }
                 account.awaited_charges += u32::from(!charge.delivery.is_zero());
                 let lost_at = charge.counted_from() + CallReport::UNFINISHED;
                 let lost_at = lost_at.min(mirror.limiter().counts_unreported_until(charge));

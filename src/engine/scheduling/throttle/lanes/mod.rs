@@ -282,8 +282,11 @@ impl Lanes {
                 self.accounts.get(id).is_some_and(|account| account.awaited_charges > 0);
             if is_awaited && let Some(account) = self.accounts.for_report(id) {
                 account.mirror.record_report(now.ledger, &report);
-                add_report(&mut account.reports, report);
                 account.awaited_charges -= u32::from(report.unreported == Cost::ZERO);
+                if account.awaited_charges == 0 {
+                    account.mirror.note_reported_through(report.charge.stamp);
+                }
+                add_report(&mut account.reports, report);
                 self.mark_dirty(id);
             }
         }

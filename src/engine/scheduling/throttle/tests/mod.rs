@@ -253,7 +253,12 @@ impl Owner {
                 .adjusted(now.ledger, &AdjustmentOutcome::Paused { until: ledger(until) }),
             In::Started(request, age) => {
                 let Grant { charge, grant_number, .. } = self.grants[&request];
-                self.throttle.reported(now, charge, grant_number, CallReport::started_at(ms(age)));
+                // The call returns immediately, but a stated guard still counts in full.
+                let limits = &self.acquires[&request].terms.limits;
+                let is_default = limits.iter().all(|limit| limit.configured_guard().is_none());
+                let report =
+                    CallReport { age: ms(age), duration: is_default.then_some(Duration::ZERO) };
+                self.throttle.reported(now, charge, grant_number, report);
             }
             In::Expired(request) => {
                 let acquire = self.acquires[&request].clone();

@@ -12,8 +12,8 @@ use crate::accounting::allocation::{
     ResourceSettings, RoundNumber, Token, TokenBucket, View,
 };
 use crate::accounting::ledger::{
-    Action, Batch, BatchNumber, Command, CommandOutcome, Demand, Ledger, LedgerEntry, Proposal,
-    Verdict,
+    Action, Batch, BatchNumber, Command, CommandOutcome, Demand, Ledger, LedgerEntry, Level,
+    Proposal, Verdict,
 };
 use crate::accounting::limiter::{MILLION, Share, delay_of};
 use crate::base::time::{LedgerTime, Timestamp};
@@ -134,6 +134,7 @@ impl World {
         };
         let seen = world.ledger.ring().epoch();
         world.commit(Command::Join { incarnation: OWNER, shards: ShardCount::MIN, seen });
+        world.commit(Command::RaiseLevel { to: Level::newest() });
         world.set_limit(Some(limit));
         if queue {
             world.after(Duration::ZERO, Event::Demand);
@@ -341,8 +342,12 @@ impl World {
 
     /// A call begins after `late` at most, and arrives within the guard.
     fn call(&mut self, late: Duration) {
-        let limit = &self.margins;
-        let most = if late.is_zero() { delay_of(limit) } else { late + limit.guard() };
+        let limit = self.margins;
+        let most = if late.is_zero() {
+            delay_of(&limit.with_steady_guard())
+        } else {
+            late + limit.guard()
+        };
         let nanos = u64::try_from(most.as_nanos()).unwrap();
         let delay = if self.fails { self.random.random_range(0..=nanos) } else { 0 };
         self.arrivals.push(self.now.as_nanos() + delay);
