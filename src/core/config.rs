@@ -68,7 +68,7 @@ pub struct ClusterConfig {
     /// of `peers` then decide which nodes exist, so all entries must be names. `None`, the default,
     /// heals if they are or come from Kubernetes, and [`NodeConfig::expected_node`] is not set.
     pub heal: Option<bool>,
-    /// How long a cluster that heals goes on granting while most listed addresses do not answer. A
+    /// How long a cluster that heals goes on granting while DNS or most listed addresses fail. A
     /// new cluster waits that much longer, unless it has proof that its predecessor has ended. Give
     /// all nodes the same. Default: two minutes.
     pub heal_delay: Duration,

@@ -70,12 +70,13 @@ pub enum StopReason {
     /// The cluster needs a newer release than this node's.
     #[error(transparent)]
     UnknownLevel(UnknownLevel),
-    /// The node has no cluster yet, and a node that it reaches has no format in common with it.
+    /// The node has just started, and a node that it reaches has no format in common with it, or
+    /// differs in the setting `heal`.
     #[error("cannot form a cluster with {address}: {message}")]
     IncompatiblePeer {
         /// The address of the other node.
         address: String,
-        /// The releases and formats of both nodes, and what to do.
+        /// How the two nodes differ, and what to do.
         message: String,
     },
     /// A node without peers and without a log cannot read its checkpoint.

@@ -76,7 +76,8 @@ impl Deployment {
         // A pod is found before it is ready.
         self.publish(&new);
         let start = |address: &String| {
-            let mut command = turnstile(&["node", "--expect=3"]);
+            // Each of the two empty clusters waits out the delay.
+            let mut command = turnstile(&["node", "--expect=3", "--heal-delay=10s"]);
             command.args([
                 format!("--data={}", self.home.join(address).display()),
                 format!("--listen={address}:{}", self.public_port),

@@ -118,6 +118,7 @@ class Deployment(socketserver.UDPServer):
                 "LISTEN": f"{ip}:{public}",
                 "PEER_LISTEN": f"{ip}:{peer}",
                 "COLD_START_HOLD": f"{HOLD_SECONDS}s",
+                "HEAL_DELAY": "4s",
                 "LOG": "error",
             }
             self.pods.append(Pod(ip, {f"TURNSTILE_{key}": text for key, text in settings.items()}))

@@ -58,6 +58,8 @@ pub(crate) struct ClusterIdentity {
     identity: Mutex<Identity>,
     /// Locked while anything is being written to the disk.
     acceptor: Mutex<AcceptorState>,
+    /// Whether a lapse of the cluster's mandate was stored when the run began.
+    had_lapsed: bool,
     /// `None` for a node in memory. Weak, so that this value does not keep a closed directory in
     /// use.
     directory: Option<Weak<DataDir>>,
@@ -75,14 +77,20 @@ impl ClusterIdentity {
         };
         let identity = Mutex::new(directory.identity());
         let acceptor = Mutex::new(acceptor);
-        Ok(Self { identity, acceptor, directory: Some(Arc::downgrade(directory)) })
+        let had_lapsed = directory.has_lapsed(directory.identity().cluster)?;
+        Ok(Self { identity, acceptor, had_lapsed, directory: Some(Arc::downgrade(directory)) })
     }
 
     /// The identity of a new node in memory.
     pub(super) fn in_memory(node: NodeId) -> Self {
         let identity =
             Identity { node: node.get(), cluster: ClusterId(rand::random()), is_bound: false };
-        Self { identity: Mutex::new(identity), acceptor: Mutex::default(), directory: None }
+        Self {
+            identity: Mutex::new(identity),
+            acceptor: Mutex::default(),
+            had_lapsed: false,
+            directory: None,
+        }
     }
 
     /// The cluster that the node is bound to, or would found.
@@ -93,6 +101,22 @@ impl ClusterIdentity {
     /// Whether the node is bound to its cluster permanently.
     pub(crate) fn is_bound(&self) -> bool {
         self.identity.lock().is_bound
+    }
+
+    /// Whether a lapse of the cluster's mandate was stored when the run began.
+    pub(crate) const fn had_lapsed(&self) -> bool {
+        self.had_lapsed
+    }
+
+    /// Stores whether the cluster's mandate has lapsed. Blocks on the disk.
+    ///
+    /// # Errors
+    /// When the change cannot be saved.
+    pub(crate) fn store_lapse(&self, has_lapsed: bool) -> Result<(), StorageError> {
+        let Some(directory) = self.directory.as_ref().and_then(Weak::upgrade) else {
+            return Ok(());
+        };
+        directory.write_lapse(has_lapsed.then(|| self.cluster()))
     }
 
     /// The highest ballot that this node has promised.

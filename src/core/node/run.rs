@@ -152,6 +152,8 @@ impl Run {
                 kubernetes,
             };
             let healer = Healer::new(peers.parts(), Arc::clone(&consensus), healing);
+            let lapses = healer.store_lapses();
+            run.end_with(async move { RunEnd::Stop(lapses.await) });
             run.end_with(async move { RunEnd::Restart(healer.run().await) });
             run.end_with(replace_reverted_log(RevertedLogWatch::new(peers.parts()), keeps_id));
             run.tasks.spawn(peers::serve(
@@ -347,6 +349,8 @@ impl Run {
         if let (Some(peers), Some(cluster)) = (self.peers.clone(), &config.cluster) {
             let kubernetes = self.continuity.kubernetes().cloned();
             join_cluster(&peers, cluster, kubernetes, consensus, submitter, may_own, tasks).await?;
+            let others = peers.clone();
+            self.end_with(async move { RunEnd::Stop(others.until_mix_is_found().await) });
             self.end_with(
                 async move { RunEnd::Stop(StopReason::UnknownLevel(peers.outdated().await)) },
             );

@@ -100,7 +100,8 @@ impl Formation {
     ///
     /// # Errors
     /// When consensus has stopped, the cluster's ledger has a level that this release does not
-    /// know, or the only nodes with a cluster may be those of an incompatible release.
+    /// know, the only nodes with a cluster may be those of an incompatible release, or the other
+    /// nodes differ in the setting `heal`.
     pub(crate) async fn run(self) -> Result<(), ConsensusError> {
         let lease = self.kubernetes.clone().filter(|_| self.healing.status().heals);
         let mut election = lease.map(Election::new);
@@ -136,6 +137,9 @@ impl Formation {
                 for peer in reachable.iter().filter(|peer| peer.status.serves) {
                     peer.status.level.check()?;
                 }
+                if let Some(reason) = self.views.mix_of_healing(Some(*cluster)) {
+                    return Err(ConsensusError::Stopped(reason));
+                }
                 events::info!(%cluster, "joining a cluster");
                 self.consensus.bind(*cluster).await?;
                 continue;
@@ -156,7 +160,8 @@ impl Formation {
             }
             // The cluster of an incompatible node may be granting, so this node must not found a
             // second cluster.
-            let incompatible = self.compatibility.incompatible_peer();
+            let incompatible =
+                self.compatibility.incompatible_peer().or_else(|| self.views.mix_of_healing(None));
             if bound == 0
                 && incompatible.is_none()
                 && !self.views.expects_successor()

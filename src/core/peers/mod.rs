@@ -180,6 +180,7 @@ use crate::engine::model::grant::{Incarnation, NodeId};
 use crate::opaque::OpaqueArc;
 use crate::owner::{AdminQuery, AdminReply, OwnersHandle, PendingAdjustments};
 use crate::security::TlsClient;
+use crate::stop_reason::StopReason;
 
 /// The oldest version of the peer protocol that this release speaks. A release with incompatible
 /// messages also speaks the former version, until all nodes are upgraded.
@@ -426,6 +427,11 @@ impl Peers {
     /// See [`Compatibility::outdated`].
     pub(crate) async fn outdated(&self) -> UnknownLevel {
         Compatibility::new(&self.parts).outdated().await
+    }
+
+    /// See [`healing::PeerViews::until_mix_is_found`].
+    pub(crate) async fn until_mix_is_found(&self) -> StopReason {
+        healing::PeerViews::new(&self.parts).until_mix_is_found(self.parts.own.cluster()).await
     }
 
     /// See [`Compatibility::reaches_serving_replica`].

@@ -107,7 +107,8 @@ impl PeerDiscovery {
                     events::warn!(%source, %reason, "could not discover peers; retrying");
                 }
             }
-            self.link_tasks.update(found.addresses);
+            self.link_tasks.add_found(found.addresses);
+            self.link_tasks.remove_unused();
             let answered_at = self.own.now();
             let mut changed = self.changes.subscribe();
             let clock = self.own.clock();
@@ -181,11 +182,15 @@ impl LinkTasks {
         self.addresses.insert(address, LinkTask { task, seen_at: now });
     }
 
-    /// Adds the discovered addresses, and removes those where no node has answered for long.
-    pub(super) fn update(&mut self, found: BTreeSet<String>) {
+    /// Adds the discovered addresses.
+    pub(super) fn add_found(&mut self, found: BTreeSet<String>) {
         for address in found {
             self.add(address);
         }
+    }
+
+    /// Removes the addresses that were not discovered for long, and where no node has answered.
+    pub(super) fn remove_unused(&mut self) {
         let links = &self.links;
         let now = self.own.now();
         let answered_at = |address: &str| Some(links.at(address)?.observation()?.at);

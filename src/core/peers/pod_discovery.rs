@@ -63,7 +63,12 @@ impl PodDiscovery {
                 }
             };
             self.lookups.record(addresses.clone(), error.clone());
-            self.link_tasks.update(addresses);
+            self.link_tasks.add_found(addresses);
+            // A silent node that is newer than the records may be replacing this cluster, and
+            // relies on being missed.
+            if error.is_none() {
+                self.link_tasks.remove_unused();
+            }
             self.link_tasks.add_hints();
             self.records.record_pods(records, error);
             self.pods.set_sites(sites);

@@ -21,7 +21,8 @@ pub(crate) fn to_healing(status: HealingStatus, takes_lease: bool) -> v1::Healin
         gathers,
         is_lost,
         log: log.map(|LogPosition { term, index }| v1::LogPosition { term, index }),
-        replaces: replaces.map(|cluster| cluster.0.to_be_bytes().to_vec()),
+        replaces: replaces.map(to_cluster),
+        known_to: status.known_to.map(to_cluster),
         mandate_left_millis: millis(status.mandate_left),
         delay_millis: millis(status.delay),
         is_on_probation: status.is_on_probation,
@@ -33,16 +34,24 @@ pub(crate) fn to_healing(status: HealingStatus, takes_lease: bool) -> v1::Healin
         takes_lease,
         is_electable: status.is_electable,
         previous: status.previous.map(|PreviousRun { cluster, node, log }| v1::PreviousRun {
-            cluster: cluster.0.to_be_bytes().to_vec(),
+            cluster: to_cluster(cluster),
             node: node.get(),
             log: Some(v1::LogPosition { term: log.term, index: log.index }),
         }),
     }
 }
 
+fn to_cluster(cluster: ClusterId) -> Vec<u8> {
+    cluster.0.to_be_bytes().to_vec()
+}
+
+fn parse_cluster(bytes: Vec<u8>) -> Option<ClusterId> {
+    Some(ClusterId(u128::from_be_bytes(bytes.try_into().ok()?)))
+}
+
 fn parse_previous_run(message: v1::PreviousRun) -> Option<PreviousRun> {
     let v1::LogPosition { term, index } = message.log?;
-    let cluster = ClusterId(u128::from_be_bytes(message.cluster.try_into().ok()?));
+    let cluster = parse_cluster(message.cluster)?;
     Some(PreviousRun { cluster, node: NodeId::new(message.node), log: LogPosition { term, index } })
 }
 
@@ -59,14 +68,14 @@ pub(crate) fn parse_healing(message: Option<v1::Healing>, status: &NodeStatus) -
         v1::Mandate::Lapsed => MandateState::Lapsed,
     };
     let v1::Healing { heals, gathers, is_lost, log, replaces, .. } = message;
-    let replaces = replaces.and_then(|id| id.try_into().ok()).map(u128::from_be_bytes);
     HealingStatus {
         heals,
         mandate,
         gathers,
         is_lost,
         log: log.map(|v1::LogPosition { term, index }| LogPosition { term, index }),
-        replaces: replaces.map(ClusterId),
+        replaces: replaces.and_then(parse_cluster),
+        known_to: message.known_to.and_then(parse_cluster),
         mandate_left: Duration::from_millis(message.mandate_left_millis),
         delay: Duration::from_millis(message.delay_millis),
         is_on_probation: message.is_on_probation,
@@ -94,6 +103,7 @@ mod tests {
                 is_lost: true,
                 log: Some(LogPosition { term: 3, index: 9 }),
                 replaces: Some(ClusterId(u128::MAX - 1)),
+                known_to: Some(ClusterId(4)),
                 mandate_left: Duration::from_millis(1_234),
                 delay: Duration::from_secs(120),
                 is_on_probation: true,

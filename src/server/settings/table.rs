@@ -189,6 +189,7 @@ settings! {
         }
         /// Healing needs no operator. The records decide which nodes exist, so all peers must be
         /// names. A node with `expected_node` does not heal, because it would get a new id.
+        /// All nodes need the same value, so stop all of them to change it.
         HEAL: bool = SWITCH {
             name: "heal",
             help: "Replace a cluster that has lost its majority, by the DNS records of --peers",
@@ -196,12 +197,13 @@ settings! {
             example: "false",
         }
         /// Stale records, slow pods and an outage of DNS stop nothing if they pass within this
-        /// time. A new cluster waits as much longer, unless it has proof that its predecessor has
-        /// ended. Give all nodes the same. With `"0s"`, a refused connection counts as such proof.
+        /// time. A new cluster waits as much longer, also at a first start with DNS, unless it has
+        /// proof that its predecessor has ended. Give all nodes the same. With `"0s"`, a refused
+        /// connection counts as such proof.
         HEAL_DELAY: Duration = SPAN {
             name: "heal_delay",
-            help: "Time for which a cluster that heals goes on while most listed addresses do not \
-                   answer",
+            help: "Time for which a cluster that heals goes on while DNS or most listed addresses \
+                   do not answer",
             default: || span(DEFAULT_DELAY),
             example: r#""2m""#,
         }

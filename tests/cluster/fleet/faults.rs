@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use tokio::task::JoinSet;
 
-use super::pods::{Api, Fleet, NAME};
+use super::pods::{Api, DELAY, Fleet, NAME};
 use super::{in_groups, runs};
 use crate::support::{ServerProcess, eventually, short_or_long, turnstile};
 
@@ -18,7 +18,7 @@ use crate::support::{ServerProcess, eventually, short_or_long, turnstile};
 const COUNT: u32 = 5;
 const WINDOW: Duration = Duration::from_secs(2);
 
-/// How long a fault of DNS lasts: longer than records support a mandate.
+/// How long a fault of DNS lasts: longer than records support a mandate without the delay.
 const DNS_FAULT: Duration = Duration::from_secs(14);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -204,11 +204,12 @@ impl Run {
 
 /// Runs a fault under load, and judges the grants. Returns the longest time without one.
 async fn run(fault: Fault) -> Duration {
-    let fleet = Fleet::of_four(&["--cold-start-hold=3s"]).await;
+    let is_of_dns = matches!(fault, Fault::NoDns | Fault::EmptyDns);
+    let delay = format!("--heal-delay={}s", if is_of_dns { DNS_FAULT } else { DELAY }.as_secs());
+    let fleet = Fleet::of_four(&["--cold-start-hold=3s", &delay]).await;
     let mut run = Run { fleet, history: Arc::default(), callers: JoinSet::new() };
     run.start_callers(&[0, 1, 2, 3]);
     run.one_more_window().await;
-    let is_of_dns = matches!(fault, Fault::NoDns | Fault::EmptyDns);
     if is_of_dns {
         run.break_dns(fault).await;
     } else {

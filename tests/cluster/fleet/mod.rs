@@ -9,6 +9,7 @@ mod pods;
 mod replacement;
 mod restarts;
 pub(crate) mod slow_pods;
+mod split_brain;
 mod stopping;
 
 use futures_util::{StreamExt as _, stream};

@@ -159,6 +159,12 @@ impl Fleet {
         fleet
     }
 
+    /// Changes a flag for the nodes that start from now on.
+    pub(crate) fn replace_flag(&mut self, old: &str, new: &str) {
+        self.flags.retain(|flag| flag != old);
+        self.flags.push(new.to_owned());
+    }
+
     /// Creates a pod that neither runs nor is listed yet.
     pub(crate) fn add(&mut self) -> usize {
         let index = self.pods.len();

@@ -52,6 +52,26 @@ def test_pods_that_are_deleted_by_force_and_keep_running_exceed_no_limit(fleet: 
 
 
 @pytest.mark.slow
+def test_a_majority_of_new_pods_waits_for_the_end_of_the_old_ones(fleet: Fleet) -> None:
+    fleet.settings["TURNSTILE_HEAL_DELAY"] = "2s"
+    previous = fleet.found(1)
+    fleet.take(PER_SECOND)
+    (old,) = fleet.working()
+    old.freeze()
+    new = fleet.start(2)
+    # The warning comes long after the wait of a successor would have ended.
+    warning = f"the new cluster waits for the end of the pods that do not answer ({old.site.ip}:"
+    wait_until(lambda: warning in fleet.logs(), 2 * PATIENCE, "the warning")
+    assert fleet.namespace.holder() == previous
+    assert all(pod.call("POST", "/v1/try", PER_SECOND.request)[0] != 200 for pod in new)
+
+    old.kill()
+    fleet.delete([old])
+    fleet.take(PER_SECOND)
+    assert previous != fleet.until_complete() == fleet.namespace.holder()
+
+
+@pytest.mark.slow
 def test_a_rollout_from_dns_has_no_pause_and_ends_with_the_lease(
     fleet: Fleet, figures: Figures
 ) -> None:

@@ -23,6 +23,9 @@ use crate::{Connection, RateLimit, Throttler};
 /// The hold of a cluster that heals.
 const HOLD: Duration = Duration::from_secs(1);
 
+/// The `heal_delay` of a cluster that heals. Its first start waits that long, too.
+const HEAL_DELAY: Duration = Duration::from_secs(2);
+
 /// Why the cluster cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ClusterError {
@@ -101,6 +104,7 @@ impl Cluster {
         if let Some(names) = &names {
             flags.extend(names.flags());
             flags.push(format!("--expect={}", nodes / 2 + 1));
+            flags.push(format!("--heal-delay={}s", HEAL_DELAY.as_secs()));
         }
         let mut cluster = Self { nodes: Vec::new(), folder: folder.to_owned(), flags, names };
         cluster.add(nodes).await?;

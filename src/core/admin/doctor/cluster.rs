@@ -83,16 +83,21 @@ pub(super) fn of_wait(left: Duration, nodes: &[v1::Examination]) -> Option<Findi
 pub(super) fn of_safety(nodes: &[v1::Examination]) -> Vec<Finding> {
     let networks = || nodes.iter().filter_map(|node| node.network.as_ref());
     let stop = networks().find_map(|network| network.stop_warning.as_ref()).map(|warning| {
+        let left = roughly(Duration::from_millis(warning.left_millis));
+        let (cause, remedy) = if warning.addresses.is_empty() {
+            ("it cannot look up the records of its peers".to_owned(), "Check DNS.")
+        } else {
+            let cause = format!(
+                "another one may be forming at listed addresses that do not answer ({})",
+                warning.addresses
+            );
+            (cause, "Start these nodes, remove them from the records, or check DNS.")
+        };
         Check::Cluster.finds(
             "stopsForSafety",
             Severity::Problem,
-            &format!(
-                "The cluster stops granting in about {}, because another one may be forming at \
-                 listed addresses that do not answer ({}).",
-                roughly(Duration::from_millis(warning.left_millis)),
-                warning.addresses
-            ),
-            "Start these nodes, remove them from the records, or check DNS.",
+            &format!("The cluster stops granting in about {left}, because {cause}."),
+            remedy,
         )
     });
     let rival = named(networks().find_map(|network| network.rival.as_ref())).map(|rival| {

@@ -188,6 +188,18 @@ impl DataDir {
         self.write(SmallFile::Founding, body)
     }
 
+    /// Whether the stored lapse is one of `cluster`. A successor keeps the directory, and must not
+    /// take over the lapse of its predecessor.
+    pub(crate) fn has_lapsed(&self, cluster: ClusterId) -> Result<bool, StorageError> {
+        Ok(self.read(SmallFile::Lapse)?.is_some_and(|body| body == cluster.0.to_be_bytes()))
+    }
+
+    /// Stores the cluster whose mandate has lapsed, or that there is none, durably.
+    pub(crate) fn write_lapse(&self, cluster: Option<ClusterId>) -> Result<(), StorageError> {
+        let body = cluster.map(|cluster| Ok(cluster.0.to_be_bytes()));
+        small_file::write(&self.path, SmallFile::Lapse, body)
+    }
+
     /// Measures how long the disk takes to replace a small file.
     ///
     /// Returns the shortest of [`PROBES`] measurements, to leave out delays caused by other load.

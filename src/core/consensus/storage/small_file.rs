@@ -39,11 +39,19 @@ pub(super) enum SmallFile {
     Snapshot,
     Probe,
     Founding,
+    Lapse,
 }
 
 impl SmallFile {
-    pub(super) const ALL: [Self; 6] =
-        [Self::Identity, Self::Vote, Self::Purged, Self::Snapshot, Self::Probe, Self::Founding];
+    pub(super) const ALL: [Self; 7] = [
+        Self::Identity,
+        Self::Vote,
+        Self::Purged,
+        Self::Snapshot,
+        Self::Probe,
+        Self::Founding,
+        Self::Lapse,
+    ];
 
     /// The file's name in the data directory.
     pub(super) const fn name(self) -> &'static str {
@@ -54,6 +62,7 @@ impl SmallFile {
             Self::Snapshot => "snapshot",
             Self::Probe => "probe",
             Self::Founding => "founding",
+            Self::Lapse => "lapse",
         }
     }
 
@@ -71,6 +80,7 @@ impl SmallFile {
             Self::Snapshot => *b"TsSnaps\n",
             Self::Probe => *b"TsProbe\n",
             Self::Founding => *b"TsFound\n",
+            Self::Lapse => *b"TsLapse\n",
         }
     }
 }

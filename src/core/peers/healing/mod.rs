@@ -4,16 +4,19 @@
 //! [`crate::engine::cluster::healing`] makes the decisions, and defines the terms. `records` and
 //! `peer_view` collect the engine's input, `outage` and `waits` explain the decisions to operators,
 //! and `force` lets an operator override the engine. `between_clusters` keeps holds alive during
-//! healing.
+//! healing. `agreement` refuses nodes with another setting, and `stored_lapse` lets a lapse outlive
+//! a restart.
 //!
-//! Must not: change the node's storage. The task returns a [`Restart`], which `node` performs.
+//! Must not: change the node's log. The task returns a [`Restart`], which `node` performs.
 
+mod agreement;
 mod between_clusters;
 #[cfg(feature = "server")]
 mod force;
 mod outage;
 mod peer_view;
 mod records;
+mod stored_lapse;
 mod waits;
 
 use std::num::NonZeroUsize;
@@ -22,6 +25,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use tokio::sync::watch;
 
 pub(crate) use self::between_clusters::BetweenClusters;
 #[cfg(feature = "server")]
@@ -31,7 +35,8 @@ pub use self::force::{ForceError, Survivor};
 use self::outage::{OWN_STALL, OutageExplainer, OutageLog};
 pub(super) use self::peer_view::PeerViews;
 pub(super) use self::records::PeerRecords;
-use self::waits::{StopWarningLog, describe_probation};
+use self::stored_lapse::store_lapses;
+use self::waits::{OldPodsLog, StopWarningLog, describe_probation};
 use super::QUORUM_TIMEOUT;
 use crate::consensus::{Consensus, KeptLedger};
 use crate::engine::accounting::ledger::LeaderClock;
@@ -41,7 +46,7 @@ use crate::engine::cluster::healing::{
     Succession, VoterSets,
 };
 use crate::engine::cluster::membership::{PRESENT_WITHIN, Role};
-use crate::engine::model::grant::ClusterId;
+use crate::engine::model::grant::{ClusterId, Epoch};
 use crate::kubernetes::Kubernetes;
 use crate::opaque::OpaqueArc;
 use crate::peers::Parts;
@@ -50,6 +55,7 @@ use crate::peers::parts::links::Links;
 use crate::peers::parts::own_node::OwnNode;
 use crate::peers::parts::own_status::OwnStatus;
 use crate::peers::parts::quorum::QuorumWatch;
+use crate::stop_reason::StopReason;
 use crate::wire::v1::StopWarning;
 use crate::{clock, events};
 
@@ -213,8 +219,11 @@ pub(crate) struct Healer {
     consensus: Arc<Consensus>,
     config: HealingConfig,
     succession: Succession,
+    /// Whether the data directory must record a lapse of the mandate.
+    has_lapsed: watch::Sender<bool>,
     outages: OutageLog,
     stop_warnings: StopWarningLog,
+    old_pods: OldPodsLog,
     started_at: Timestamp,
     stepped_at: Timestamp,
     /// Until when the silence of peers may be due to a stall of this node.
@@ -247,7 +256,9 @@ impl Healer {
         if config.kubernetes.is_some() {
             parts.records.use_kubernetes(&across_runs.has_met_dns);
         }
-        *parts.healing.mandate.lock() = Mandate::new(predecessor);
+        let had_lapsed = heals && consensus.identity().had_lapsed();
+        *parts.healing.mandate.lock() =
+            if had_lapsed { Mandate::after_lapse() } else { Mandate::new(predecessor) };
         Self {
             own: Arc::clone(&parts.own),
             links: parts.links.clone(),
@@ -260,12 +271,20 @@ impl Healer {
             consensus,
             config,
             succession,
+            has_lapsed: watch::Sender::new(had_lapsed),
             outages: OutageLog::new(now),
             stop_warnings: StopWarningLog::default(),
+            old_pods: OldPodsLog::default(),
             started_at: now,
             stepped_at: now,
             catches_up_until: now,
         }
+    }
+
+    /// The task that stores lapses of the mandate, and returns when the disk fails. It is a task of
+    /// its own, so that a slow disk delays no renewal.
+    pub(crate) fn store_lapses(&self) -> impl Future<Output = StopReason> + use<> {
+        store_lapses(Arc::clone(self.consensus.identity()), self.has_lapsed.subscribe())
     }
 
     /// Runs until the node must leave its cluster.
@@ -342,6 +361,10 @@ impl Healer {
         let mut mandate = state.mandate.lock();
         mandate.update(view, raft);
         self.consensus.mandate().follow(view.now, &mandate);
+        if let Some(has_lapsed) = mandate.lapse_to_store(view, raft) {
+            self.has_lapsed
+                .send_if_modified(|stored| std::mem::replace(stored, has_lapsed) != has_lapsed);
+        }
         if let Some(kubernetes) = &self.config.kubernetes {
             kubernetes.take_lease(view.own.cluster.zip(mandate.lease_write()));
         }
@@ -354,12 +377,12 @@ impl Healer {
         let previous = std::mem::replace(&mut *state.probation.lock(), probation);
         if raft.leads && is_on_probation && previous.is_none() && !raft.needs_lease {
             events::info!(
-                "this new cluster waits until no former one can be granting, which takes the \
-                 records' time to live plus 11 s, and longer while a listed address does not \
-                 answer; each connection then waits for its window; `cold_start_hold = \"0s\"` \
-                 skips both"
+                "this new cluster waits until no previous one can be granting, which takes \
+                 `heal_delay` plus the records' time to live plus 11 s; each connection then waits \
+                 for its window; if no cluster came before, `turnstile end-wait` skips both"
             );
         }
+        self.old_pods.log(view, raft.leads && is_on_probation);
         let warning = self.stop_warnings.log(view, mandate.until().filter(|_| raft.leads));
         *state.stop_warning.lock() = warning;
         waits_until
@@ -403,6 +426,9 @@ impl Healer {
         let ledger = self.consensus.ledger();
         let own = self.own.node();
         let replicas = self.status.replicas().unwrap_or_default();
+        // The wait begins before the first node joins the ring, so an operator has ended it.
+        let is_opened = ledger.ring().borrow().epoch() != Epoch::default();
+        let is_wait_ended = is_opened && ledger.cold_start().is_none();
         RaftStatus {
             is_replica: replicas.role(own) != Role::Observer,
             leads: self.consensus.leads(),
@@ -411,6 +437,7 @@ impl Healer {
             is_new: ledger.is_new(),
             is_successor: ledger.is_just_inherited(),
             needs_probation: self.config.has_cold_start_wait
+                && !is_wait_ended
                 && LeaderClock::has_not_begun(ledger.newest_stamp().0)
                 && !self.consensus.mandate().has_ruled_out_former(),
             needs_lease: self.config.kubernetes.is_some(),

@@ -4,6 +4,7 @@ use std::fmt::{Debug, Display};
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::waits::describe_old_pods;
 use super::{HealingConfig, HealingState, PeerRecords};
 use crate::consensus::Consensus;
 use crate::engine::base::time::Timestamp;
@@ -215,6 +216,10 @@ impl OutageExplainer {
                 format_list(suspected)
             );
         }
+        if view.own.healing.heals && view.lease().is_none() && !view.has_fresh_records() {
+            return "the cluster cannot look up its peers, so other nodes may have replaced it"
+                .to_owned();
+        }
         if view.own.healing.mandate == MandateState::Lapsed {
             return "the cluster was cut off from nodes that may have replaced it".to_owned();
         }
@@ -267,6 +272,9 @@ pub(super) fn replaced_by(Rival { node, cluster }: Rival) -> String {
 
 /// Explains the wait of a cluster that was just founded or inherited.
 fn describe_mandate_wait(view: &PeerView<'_, String>, until: Option<Timestamp>) -> String {
+    if view.awaits_old_pods() {
+        return format!("a new cluster waits {}", describe_old_pods(view));
+    }
     let suspected = view.suspected().collect::<Vec<_>>();
     let when = in_seconds(view, until);
     let begins = if when.is_empty() { when } else { format!("; it serves{when}") };

@@ -7261,6 +7261,9 @@ pub struct Healing {
     /// True if every node of the cluster that this node's cluster succeeds has ended, or has left it.
     #[prost(bool, tag = "17")]
     pub has_proof: bool,
+    /// Id of the last cluster in which the node's process has worked; 16 bytes.
+    #[prost(bytes = "vec", optional, tag = "18")]
+    pub known_to: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
 }
 /// What a node was in the cluster that it has left for a successor.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -7731,7 +7734,8 @@ pub struct StopWarning {
     /// Time until the cluster stops granting.
     #[prost(uint64, tag = "1")]
     pub left_millis: u64,
-    /// Some of the listed addresses that do not answer, for people.
+    /// Some of the listed addresses that do not answer, for people. Empty if all answer, and the
+    /// records cannot be looked up.
     #[prost(string, tag = "2")]
     pub addresses: ::prost::alloc::string::String,
 }

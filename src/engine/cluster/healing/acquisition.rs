@@ -54,19 +54,28 @@ impl<A: Ord + Clone> Acquisition<'_, A> {
         } else {
             self.is_unopposed().then_some(view.now)
         };
-        // An empty cluster waits out the delay later, during probation, unless the operator has
-        // ruled out a previous cluster.
-        let delay = if raft.is_empty() { Duration::ZERO } else { view.own.healing.delay };
-        unopposed.into_iter().chain(self.wait.end_in_majority(&view.with_delay(delay))).min()
+        // An empty cluster waits for a previous cluster later, during probation, unless the
+        // operator has ruled out a previous cluster.
+        let in_majority = if raft.is_empty() {
+            self.wait.end_in_majority(&view.with_delay(Duration::ZERO))
+        } else {
+            self.wait.end_beside_holder(view)
+        };
+        unopposed.into_iter().chain(in_majority).min()
     }
 
     /// When an empty cluster can be sure that no previous cluster still grants. `None` while no
     /// rule applies.
     pub(super) fn probation_ends_at(&self) -> Option<Timestamp> {
         let view = self.view;
-        let unlisted =
-            if view.suspects_predecessor() { Unlisted::MayRun } else { Unlisted::Unknown };
+        // A nonzero TTL in Kubernetes means that some peer uses DNS.
+        let knows_pods = view.pod_view().is_some() && view.ttl().is_zero();
+        let unlisted = if knows_pods && !view.suspects_predecessor() {
+            Unlisted::DeletedByForce
+        } else {
+            Unlisted::MayRun
+        };
         let unopposed = self.wait.end_unopposed(view, unlisted);
-        unopposed.into_iter().chain(self.wait.end_in_majority(view)).min()
+        unopposed.into_iter().chain(self.wait.end_beside_holder(view)).min()
     }
 }

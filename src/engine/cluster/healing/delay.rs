@@ -34,8 +34,8 @@ impl Delay {
         }
         // A successor treats an announced shutdown as proof that this node has stopped.
         let has_left = self.leaving_at.is_some_and(|at| now < at + LEAVE_VALIDITY + MAX_ANSWER_AGE);
-        // An empty cluster waits only until unlisted nodes must have noticed that they are
-        // unlisted.
+        // An empty cluster in Kubernetes, or of release 0.5.0, waits only until unlisted nodes must
+        // have noticed that they are unlisted.
         let is_unlisted = self.observe_listing(view);
         let is_rival = |other: Report| {
             let may_stay = !other.healing.is_on_probation || own.healing.is_on_probation;

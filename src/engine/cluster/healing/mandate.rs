@@ -23,6 +23,7 @@ use super::delay::{self, Delay};
 use super::lapse::Lapse;
 use super::lease_tracker::{self, LeaseTracker, LeaseWrite, WriteReason};
 use super::renewal::Renewal;
+use super::strangers::Strangers;
 use super::wait::Wait;
 use super::{
     GATHERING_TIMEOUT, HealingStatus, LogPosition, PING_VALIDITY, PeerView, Predecessor,
@@ -53,6 +54,10 @@ pub struct Mandate<A> {
     until: Option<Timestamp>,
     /// `None` unless a previous mandate has expired.
     lapse: Option<Lapse<A>>,
+    /// Whether the mandate had lapsed when the previous process ended, and no member has reported a
+    /// mandate since.
+    has_stored_lapse: bool,
+    strangers: Strangers,
     /// Whether the records have ever listed this node.
     was_listed: bool,
     delay: Delay,
@@ -81,6 +86,8 @@ impl<A: Ord + Clone> Mandate<A> {
             state: MandateState::Awaited,
             until: None,
             lapse: None,
+            has_stored_lapse: false,
+            strangers: Strangers::default(),
             was_listed: false,
             delay: Delay::default(),
             wait: Wait::new(),
@@ -88,6 +95,24 @@ impl<A: Ord + Clone> Mandate<A> {
             is_on_probation: true,
             lease_tracker: LeaseTracker::default(),
         }
+    }
+
+    /// Creates the state of a node that had stored a lapse: see [`Self::lapse_to_store`]. Only a
+    /// member with a mandate can show that the cluster was not replaced.
+    #[must_use]
+    pub fn after_lapse() -> Self {
+        let new = Self::new(Predecessor::Unknown);
+        Self { state: MandateState::Lapsed, has_stored_lapse: true, ..new }
+    }
+
+    /// Whether the node's next process must begin with [`Self::after_lapse`]. `None` if the stored
+    /// value stays as it is.
+    #[must_use]
+    pub fn lapse_to_store(&self, view: &PeerView<'_, A>, raft: RaftStatus) -> Option<bool> {
+        // The Lease outlives a restart, and shows whether the cluster was replaced.
+        let has_lapsed = self.state == MandateState::Lapsed && !raft.needs_lease;
+        // A node that is shutting down gives up the delay, for which other clusters still wait.
+        (!has_lapsed || !view.own.is_leaving).then_some(has_lapsed)
     }
 
     /// The state as of the last update.
@@ -159,6 +184,10 @@ impl<A: Ord + Clone> Mandate<A> {
             self.predecessor.adopt_proof(view);
         }
         self.predecessor.observe(view);
+        if self.strangers.observe(view) && raft.is_new {
+            self.predecessor.discard_proof();
+        }
+        self.has_stored_lapse &= !has_member_with_mandate(view);
         if self.lease_tracker.observe(view) {
             // Another cluster has written the Lease, and may have just begun to grant.
             self.wait = Wait::new();
@@ -166,7 +195,9 @@ impl<A: Ord + Clone> Mandate<A> {
         let agreed = delay::agreed(view);
         let delay = self.delay.usable(view, agreed);
         if !raft.is_replica {
-            self.state = MandateState::Awaited;
+            // A restarted replica knows its role only when its log is applied.
+            self.state =
+                if self.has_stored_lapse { MandateState::Lapsed } else { MandateState::Awaited };
             self.until = None;
             self.claim = None;
             self.lapse = None;
@@ -174,9 +205,7 @@ impl<A: Ord + Clone> Mandate<A> {
             return;
         }
         if self.is_on_probation || self.state_at(view.now) != MandateState::Held {
-            // The DNS name of a single node may never resolve.
-            let is_alone = view.records.is_none() && raft.is_only_voter;
-            self.wait.observe(view, is_alone || view.has_fresh_records());
+            self.wait.observe(view);
         } else {
             self.wait = Wait::new();
         }
@@ -248,8 +277,7 @@ impl<A: Ord + Clone> Mandate<A> {
         }
         self.state = self.state_without_mandate(view, raft);
         let members = || view.others().filter(|report| view.is_member(report));
-        let member_has_mandate =
-            !is_released && members().any(|report| report.healing.mandate == MandateState::Held);
+        let member_has_mandate = !is_released && has_member_with_mandate(view);
         let may_claim = raft.leads
             && self.state == MandateState::Awaited
             && members().all(|report| report.healing.mandate != MandateState::Lapsed)
@@ -352,11 +380,14 @@ impl<A: Ord + Clone> Mandate<A> {
             return None;
         }
         let rules = Renewal { view, predecessor: &self.predecessor };
+        // The first node may not be listed until it is ready, and readiness needs a mandate. Its
+        // cluster then still has to pass probation, or to take the Lease.
+        let needs_no_records = raft.is_only_voter
+            && (raft.is_new || raft.needs_probation || raft.needs_lease || self.is_forced());
         let until = match view.records {
             Some(_) if view.lists_own() || !self.was_listed => rules.by_half().max(rules.by_all()),
             Some(_) => rules.by_all(),
-            // The first node may not be listed until it is ready, and readiness needs a mandate.
-            None => rules.by_all().filter(|_| raft.is_only_voter),
+            None => rules.by_all().filter(|_| needs_no_records),
         };
         let own = until.filter(|until| view.now < *until).map(|until| until + delay);
         own.max(self.delay.members_until())
@@ -367,7 +398,10 @@ impl<A: Ord + Clone> Mandate<A> {
     }
 
     fn state_without_mandate(&mut self, view: &PeerView<'_, A>, raft: RaftStatus) -> MandateState {
-        // A restart forgets a lapse, but the Lease still shows that the cluster was replaced.
+        if self.has_stored_lapse {
+            return MandateState::Lapsed;
+        }
+        // After a restart, the Lease still shows that the cluster was replaced.
         if raft.leads && !raft.is_new && !raft.needs_probation && lease_tracker::names_another(view)
         {
             return MandateState::Lapsed;
@@ -376,12 +410,16 @@ impl<A: Ord + Clone> Mandate<A> {
             return MandateState::Awaited;
         }
         let lapse = self.lapse.get_or_insert_with(Lapse::new);
-        lapse.observe(view);
+        lapse.observe(view, raft.needs_lease);
         if lapse.is_harmless(view) { MandateState::Awaited } else { MandateState::Lapsed }
     }
 }
 
+fn has_member_with_mandate<A: Ord>(view: &PeerView<'_, A>) -> bool {
+    view.others().any(|other| view.is_member(&other) && other.healing.mandate == MandateState::Held)
+}
+
 /// Whether a report shows that the sender's cluster has begun to grant.
-const fn grants(report: &Report) -> bool {
+pub(super) const fn grants(report: &Report) -> bool {
     report.serves && !report.healing.is_on_probation
 }

@@ -20,10 +20,9 @@
 //!
 //! # How a cluster is replaced
 //!
-//! 1. Each replica renews the mandate while at least half of the listed addresses are cleared, or
-//!    while all known addresses are cleared, which needs no fresh records. When renewals fail, the
-//!    mandate expires after a few seconds plus the *delay* (`heal_delay`), which bridges ordinary
-//!    outages.
+//! 1. Each replica renews the mandate while its records are fresh, and at least half of the listed
+//!    addresses are cleared. When renewals fail, the mandate expires after a few seconds plus the
+//!    *delay* (`heal_delay`), which bridges ordinary outages.
 //! 2. A node abandons a cluster that has not granted for [`ABANDON_AFTER`], and cannot elect a
 //!    leader.
 //! 3. When most listed nodes have abandoned the cluster or have no cluster, the node with the
@@ -38,7 +37,8 @@
 //!
 //! Kubernetes adds a [`PodView`], which shows that pods have ended, and a [`Lease`] object, which a
 //! cluster takes by compare-and-swap before granting. The Lease is not the mandate: the Lease never
-//! expires, and serves for fencing and for skipping waits.
+//! expires, and serves for fencing and for skipping waits. The holder needs no fresh records while
+//! all nodes that it knows are cleared, so other nodes wait for the end of the holder's pods.
 //!
 //! # Structure
 //!
@@ -70,6 +70,7 @@ mod predecessor;
 mod raft_status;
 mod renewal;
 mod step;
+mod strangers;
 mod succession;
 #[cfg(test)]
 mod tests;

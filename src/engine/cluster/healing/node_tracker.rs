@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use super::strangers::Strangers;
 use super::{MAX_STALL, MandateState, Origin, PeerView, Predecessor, Report, VoterSets};
 use crate::base::time::Timestamp;
 
@@ -19,15 +20,21 @@ pub(super) struct NodeTracker {
     has_tracked_pods: bool,
     /// Since when some address has been silent and not listed.
     vanished_at: Option<Timestamp>,
+    strangers: Strangers,
 }
 
 impl NodeTracker {
-    pub(super) const fn new(origin: Origin) -> Self {
+    pub(super) fn new(origin: Origin) -> Self {
         let knows_all = matches!(
             origin,
-            Origin::Following { knows_all: true, .. } | Origin::Successor { knows_all: true }
+            Origin::Following { knows_all: true, .. } | Origin::Successor { knows_all: true, .. }
         );
-        Self { knows_all, has_tracked_pods: false, vanished_at: None }
+        Self {
+            knows_all,
+            has_tracked_pods: false,
+            vanished_at: None,
+            strangers: Strangers::default(),
+        }
     }
 
     pub(super) const fn knows_all(&self) -> bool {
@@ -45,6 +52,9 @@ impl NodeTracker {
         // successor needs the same proof.
         let vouches =
             |report: Report| report.serves || (report.healing.gathers && report.healing.knows_all);
+        if self.strangers.observe(view) {
+            self.knows_all = false;
+        }
         self.knows_all = (self.knows_all || members().any(vouches))
             && !was_paused
             && !view.contacts.keys().any(is_missing);

@@ -73,6 +73,9 @@ pub struct HealingStatus {
     pub is_lost: bool,
     /// Whether the node is a voter that could win an election and then grant.
     pub is_electable: bool,
+    /// The last cluster in which the node's process has worked. That cluster knows the node, and
+    /// renews no mandate without fresh records while the node is missing.
+    pub known_to: Option<ClusterId>,
     /// The node's previous run, if the node had a log and has followed a successor.
     pub previous: Option<PreviousRun>,
     /// The end of the node's log, or `None` without entries. See also [`LogPosition::EMPTY`].
@@ -177,7 +180,9 @@ impl<'a, A: Ord> PeerView<'a, A> {
         self.listed().any(|address| self.is_own(address))
     }
 
-    pub(super) fn has_fresh_records(&self) -> bool {
+    /// Whether the last successful lookup is recent enough to renew a mandate.
+    #[must_use]
+    pub fn has_fresh_records(&self) -> bool {
         self.records.is_some_and(|records| self.now < records.asked_at + RECORDS_VALIDITY)
     }
 
@@ -259,6 +264,24 @@ impl<'a, A: Ord> PeerView<'a, A> {
     pub fn rival(&self) -> Option<Rival> {
         let rival = self.others().find(|other| other.serves && self.is_foreign(other))?;
         Some(Rival { node: rival.incarnation.node, cluster: rival.cluster? })
+    }
+
+    /// The address of a peer of `cluster` whose setting `heal` differs from this node's. With
+    /// `None`, the peers without a cluster are compared. A cluster that is mixed already has no
+    /// such peer, because release 0.5.0 allowed a mix, and its clusters must survive an upgrade.
+    #[must_use]
+    pub fn differs_in_healing(&self, cluster: Option<ClusterId>) -> Option<&'a A> {
+        let mut differing = None;
+        for address in self.contacts.keys().filter(|address| !self.is_own(address)) {
+            match self.report(address).filter(|peer| peer.cluster == cluster) {
+                Some(peer) if peer.healing.heals != self.own.healing.heals => {
+                    differing = Some(address)
+                }
+                Some(_) if cluster.is_some() => return None,
+                Some(_) | None => {}
+            }
+        }
+        differing
     }
 
     /// Whether any member of this cluster has come from a previous cluster that may still grant.

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 
-use super::{MAX_POD_LAG, PeerView};
+use super::{MAX_POD_LAG, PeerView, Report};
 use crate::base::time::Timestamp;
 use crate::model::grant::{ClusterId, NodeId};
 
@@ -94,6 +94,21 @@ impl<'a, A: Ord> PeerView<'a, A> {
         let pods =
             |pod_view: &PodView<A>| NonZeroUsize::new(pod_view.pods).unwrap_or(NonZeroUsize::MIN);
         self.pod_view().map_or(expect, pods).min(expect)
+    }
+
+    /// Whether another cluster holds the Lease, and may grant in the suspected pods for any time.
+    /// The holder renews without the API server, unless it misses a node that it knows.
+    #[must_use]
+    pub fn awaits_old_pods(&self) -> bool {
+        let Some(Lease::Held(holder)) = self.lease() else { return false };
+        // The holder clears the address of a node that has announced a shutdown.
+        let is_missed =
+            |member: Report| member.healing.known_to == Some(holder) && !member.is_leaving;
+        let may_run =
+            |address: &A| !self.is_starting(address) && self.recent_member(address).is_none();
+        self.own.cluster != Some(holder)
+            && self.suspected().any(may_run)
+            && !self.listed().filter_map(|address| self.recent_member(address)).any(is_missed)
     }
 
     /// Whether a node that has ended at this address may restart there with the same log.

@@ -60,6 +60,13 @@ impl<A: Ord + Clone> Predecessor<A> {
         }
     }
 
+    /// Discards the evidence that would shorten the wait, because an unknown cluster may grant.
+    pub(super) fn discard_proof(&mut self) {
+        if !matches!(self, Self::Unknown | Self::DeclaredDead(_)) {
+            *self = Self::MayRun;
+        }
+    }
+
     /// Removes the old nodes that have ended or left, and discards evidence that has proved wrong.
     pub(super) fn observe(&mut self, view: &PeerView<'_, A>) {
         let is_rival = |other: Report| view.is_foreign(&other) && other.serves;

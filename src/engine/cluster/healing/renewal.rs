@@ -33,8 +33,8 @@ impl<A: Ord> Renewal<'_, A> {
         Some((oldest + PING_VALIDITY).min(records.asked_at + RECORDS_VALIDITY))
     }
 
-    /// The rule for a DNS outage: every known address must be cleared. Without fresh records, any
-    /// number of new nodes may exist, and a single missing node could lead them as a successor.
+    /// The rule for a node that is not listed, or cannot reach the API server: every known address
+    /// must be cleared, because a single missing node could lead any number of new nodes.
     pub(super) fn by_all(&self) -> Option<Timestamp> {
         let view = self.view;
         let listed_at = view.records.map(|records| records.asked_at);
@@ -46,7 +46,10 @@ impl<A: Ord> Renewal<'_, A> {
         let mut all = view.listed().chain(view.contacts.keys().filter(may_be_new));
         let oldest =
             all.try_fold(view.now, |oldest, address| Some(oldest.min(self.cleared_at(address)?)));
-        Some(oldest? + PING_VALIDITY)
+        let until = oldest? + PING_VALIDITY;
+        // DNS cannot tell new nodes whether this node has ended, so they only wait for a time.
+        let from_dns = view.records.filter(|records| records.pod_view.is_none());
+        Some(from_dns.map_or(until, |records| until.min(records.asked_at + RECORDS_VALIDITY)))
     }
 
     fn cleared_at(&self, address: &A) -> Option<Timestamp> {

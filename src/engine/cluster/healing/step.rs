@@ -1,7 +1,7 @@
 //! The inputs and decisions of succession: how a node's run began, and whether the run must end.
 
 use super::{Predecessor, PreviousRun};
-use crate::model::grant::NodeId;
+use crate::model::grant::{ClusterId, NodeId};
 
 /// How a node came to its cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -14,6 +14,8 @@ pub enum Origin {
     Following {
         /// Whether the node could account for all members of the previous cluster.
         knows_all: bool,
+        /// See [`HealingStatus::known_to`](super::HealingStatus::known_to).
+        known_to: Option<ClusterId>,
         /// The node's identity and log in the previous cluster.
         previous: Option<PreviousRun>,
     },
@@ -21,6 +23,8 @@ pub enum Origin {
     Successor {
         /// Whether the node could account for all members of the previous cluster.
         knows_all: bool,
+        /// See [`HealingStatus::known_to`](super::HealingStatus::known_to).
+        known_to: Option<ClusterId>,
     },
 }
 

@@ -11,6 +11,8 @@ use std::num::NonZeroUsize;
 use std::time::Duration;
 
 use super::hand_over::HandOver;
+use super::lease_tracker;
+use super::mandate::grants;
 use super::node_tracker::NodeTracker;
 use super::{
     ABANDON_AFTER, HealingStatus, LEAVE_VALIDITY, LogPosition, MAX_ANSWER_AGE, Obstacle, Origin,
@@ -18,7 +20,7 @@ use super::{
 };
 use crate::base::time::Timestamp;
 use crate::cluster::membership::VOTERS;
-use crate::model::grant::NodeId;
+use crate::model::grant::{ClusterId, NodeId};
 
 /// How long the conditions for a new cluster must hold. The period exceeds one ping interval, so
 /// the choice of the successor includes nodes that abandon the cluster at about the same time.
@@ -51,6 +53,7 @@ pub struct Succession {
     /// Until when the cluster counts as able to elect a leader.
     elects_until: Timestamp,
     previous: Option<PreviousRun>,
+    known_to: Option<ClusterId>,
     is_lost: bool,
     /// When the node last saw a successor. `None` unless the node keeps the previous cluster's log.
     successor_seen_at: Option<Timestamp>,
@@ -77,6 +80,10 @@ impl Succession {
             is_electable: false,
             elects_until: Timestamp::ZERO,
             previous: if let Origin::Following { previous, .. } = origin { previous } else { None },
+            known_to: match origin {
+                Origin::Following { known_to, .. } | Origin::Successor { known_to, .. } => known_to,
+                Origin::New | Origin::Restarted => None,
+            },
             successor_seen_at: matches!(origin, Origin::Following { .. }).then_some(now),
             is_lost: false,
             hand_over: (origin == Origin::New).then(HandOver::default),
@@ -99,20 +106,21 @@ impl Succession {
     pub const fn status(&self, status: HealingStatus) -> HealingStatus {
         let keeps_log = self.keeps_log();
         let knows_all = self.node_tracker.knows_all();
-        let Self { is_lost, is_electable, previous, .. } = *self;
-        HealingStatus { is_lost, is_electable, previous, keeps_log, knows_all, ..status }
+        let Self { is_lost, is_electable, previous, known_to, .. } = *self;
+        HealingStatus { is_lost, is_electable, previous, known_to, keeps_log, knows_all, ..status }
     }
 
     /// The origin of the node's next run, after a `step` that ends the current run.
     #[must_use]
     pub fn origin_after<A: Ord + Clone>(&self, step: &Step<A>, view: &PeerView<'_, A>) -> Origin {
         let knows_all = self.node_tracker.next_run_knows_all(view);
+        let known_to = self.known_to;
         match step {
             Step::Follow => {
                 let previous = if self.keeps_log() { self.previous } else { view.own_run() };
-                Origin::Following { knows_all, previous }
+                Origin::Following { knows_all, known_to, previous }
             }
-            Step::Inherit(_) => Origin::Successor { knows_all },
+            Step::Inherit(_) => Origin::Successor { knows_all, known_to },
             Step::Stay | Step::Wait(_) | Step::StartAsNewNode | Step::StartEmpty(_) => Origin::New,
         }
     }
@@ -218,6 +226,13 @@ impl Succession {
         if own.cluster.is_none() || members().any(|report| is_working(&report)) {
             self.worked_at = now;
             self.is_restarted = false;
+        }
+        // A cluster may take the Lease, and fail before it grants.
+        let is_in_charge = |report: Report| {
+            grants(&report) || (report.healing.gathers && lease_tracker::holds_lease(view))
+        };
+        if members().any(is_in_charge) {
+            self.known_to = own.cluster;
         }
         if own.cluster.is_none() || members().any(|report| report.healing.log.is_some()) {
             self.log_seen_at = now;

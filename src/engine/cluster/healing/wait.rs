@@ -4,9 +4,12 @@
 //! nodes, or is *unopposed*, which means that no listed address is suspected. Each condition has a
 //! timer, which restarts when the condition is interrupted.
 //!
+//! A majority alone does not stop the holder of the Kubernetes Lease, which may not see the
+//! records. The holder must also miss a node that it knows.
+//!
 //! Promises: a member that [stalls briefly](super::MAX_STALL) does not restart the wait.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::{MARGIN, PING_VALIDITY, PeerView, RECORDS_VALIDITY, Report};
@@ -18,9 +21,9 @@ use crate::model::grant::Incarnation;
 pub(super) enum Unlisted {
     /// Every node of the previous cluster has ended, or has left that cluster.
     Ended,
-    /// No member knows of a previous cluster. If such a cluster exists, its nodes stop as soon as a
-    /// lookup shows that they are unlisted.
-    Unknown,
+    /// Kubernetes lists each pod until its end, so only a pod that was deleted by force can run.
+    /// Its node stops as soon as the API server reports the deletion.
+    DeletedByForce,
     /// A previous cluster may be running, and keeps granting for the delay if lookups fail.
     MayRun,
 }
@@ -31,10 +34,8 @@ pub(super) struct Wait<A> {
     majority: Option<Majority<A>>,
     /// Since when no listed address has been suspected, apart from briefly stalled members.
     unopposed_since: Option<Timestamp>,
-    /// Since when no address in `unknown_suspects` has been removed from the records.
-    unlisted_since: Option<Timestamp>,
-    /// The suspected addresses whose last answer, if any, did not come from a member.
-    unknown_suspects: BTreeSet<A>,
+    /// Since when [`PeerView::awaits_old_pods`] has been false.
+    stops_holder_since: Option<Timestamp>,
 }
 
 /// Listed nodes that have belonged to the cluster without a restart.
@@ -48,23 +49,17 @@ struct Majority<A> {
 
 impl<A: Ord + Clone> Wait<A> {
     pub(super) const fn new() -> Self {
-        let unknown_suspects = BTreeSet::new();
-        Self { majority: None, unopposed_since: None, unlisted_since: None, unknown_suspects }
+        Self { majority: None, unopposed_since: None, stops_holder_since: None }
     }
 
-    /// Restarts each timer whose condition was interrupted. `is_known` is true if the node knows
-    /// which addresses are listed.
-    pub(super) fn observe(&mut self, view: &PeerView<'_, A>, is_known: bool) {
+    /// Restarts each timer whose condition was interrupted.
+    pub(super) fn observe(&mut self, view: &PeerView<'_, A>) {
         let now = view.now;
-        let is_unopposed = view.suspected().all(|address| view.recent_member(address).is_some());
-        self.unopposed_since =
-            (is_known && is_unopposed).then(|| self.unopposed_since.unwrap_or(now));
-        let has_lost_one = self.unknown_suspects.iter().any(|address| !view.is_listed(address));
-        let since = self.unlisted_since.filter(|_| !has_lost_one);
-        self.unlisted_since = is_known.then(|| since.unwrap_or(now));
-        let unknown_suspects =
-            view.suspected().filter(|address| view.last_member(address).is_none());
-        self.unknown_suspects = unknown_suspects.cloned().collect();
+        let is_unopposed = view.has_fresh_records()
+            && view.suspected().all(|address| view.recent_member(address).is_some());
+        self.unopposed_since = is_unopposed.then(|| self.unopposed_since.unwrap_or(now));
+        self.stops_holder_since =
+            (!view.awaits_old_pods()).then(|| self.stops_holder_since.unwrap_or(now));
         self.majority =
             lasting_majority(view, self.majority.take()).filter(|_| view.has_fresh_records());
     }
@@ -80,11 +75,12 @@ impl<A: Ord + Clone> Wait<A> {
         unlisted: Unlisted,
     ) -> Option<Timestamp> {
         let since = self.unopposed_since?;
-        Some(match unlisted {
+        let end = match unlisted {
             Unlisted::Ended => since + PING_VALIDITY + MARGIN,
-            Unlisted::Unknown => self.unlisted_since? + unlisted_node_timeout(view),
+            Unlisted::DeletedByForce => since + unlisted_node_timeout(view),
             Unlisted::MayRun => since + unlisted_node_timeout(view) + view.own.healing.delay,
-        })
+        };
+        is_covered_by_records(view, end).then_some(end)
     }
 
     /// When the wait ends if the cluster keeps a majority. `None` without a majority.
@@ -94,8 +90,22 @@ impl<A: Ord + Clone> Wait<A> {
         // A member that seems to stall may have restarted and joined the other side, so a majority
         // must actually answer at the end.
         let answering = members.keys().filter(|address| view.report(address).is_some());
-        (view.now < end || answering.count() > most_listed / 2).then_some(end)
+        let is_answered = view.now < end || answering.count() > most_listed / 2;
+        (is_answered && is_covered_by_records(view, end)).then_some(end)
     }
+
+    /// Like [`Self::end_in_majority`], but also outlasts the mandate of the Lease's holder. `None`
+    /// while only the end of the suspected pods can end the wait.
+    pub(super) fn end_beside_holder(&self, view: &PeerView<'_, A>) -> Option<Timestamp> {
+        let holder_ends_at = self.stops_holder_since? + view.longest_wait();
+        Some(self.end_in_majority(view)?.max(holder_ends_at))
+    }
+}
+
+/// Whether a wait is still running, or the records are from its end. Since an earlier lookup, the
+/// other cluster may have returned to the records in time to renew its mandate.
+fn is_covered_by_records<A: Ord>(view: &PeerView<'_, A>, end: Timestamp) -> bool {
+    view.now < end || view.records.is_some_and(|records| records.asked_at + MARGIN >= end)
 }
 
 /// How long unlisted nodes may keep granting. A node notices its removal from the records up to one

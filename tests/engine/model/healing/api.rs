@@ -31,6 +31,7 @@ impl Api {
     /// The pod view of a node that learns this at `now`.
     pub fn pod_view(self, former: Option<PodView<usize>>, now: Timestamp) -> PodView<usize> {
         let mut ended = former.map_or_else(BTreeMap::new, |former| former.ended);
+        ended.retain(|pod, _| self.ended.has(*pod));
         for pod in self.ended.iter() {
             ended.entry(pod).or_insert(now);
         }

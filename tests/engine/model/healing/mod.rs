@@ -32,11 +32,11 @@ mod node;
 mod trace;
 mod variant;
 
-use stateright::{Checker, Model};
+use stateright::{Checker, HasDiscoveries, Model};
 
 use self::model::Change::{
-    Crash, Cut, Inherit, Kill, Mend, Pause, Reject, Restart, Resume, Start, StartAsNew, StartDns,
-    StopDns, Unlist,
+    Crash, Cut, Inherit, Kill, List, Mend, Pause, Reject, Restart, Resume, Start, StartAsNew,
+    StartDns, StopDns, Unlist,
 };
 use self::model::{Beginning, Event, HealingModel};
 use self::trace::Trace;
@@ -101,7 +101,7 @@ fn nodes_that_inherit_at_any_time_never_grant_together() {
 }
 
 #[test]
-#[ignore = "takes a minute: `make test-model-long` runs it"]
+#[ignore = "takes minutes: `make test-model-long` runs it"]
 fn more_events_at_any_times_never_let_two_clusters_grant() {
     let explorations: [(&str, &[Event]); 7] = [
         ("cut off, replaced and back", &[&[Cut("AB")], &[Start("DE")], &[Unlist("AB")], &[Mend]]),
@@ -148,7 +148,15 @@ fn refute(invariant: &'static str, model: &HealingModel) {
     println!("{variant:?} violates after {length} steps: {invariant}\n{}", Trace { path });
 }
 
-/// The same for a variant whose events are harmless if all rules are kept.
+/// Asserts that two clusters hold a mandate, after more steps than [`refute`] tries.
+fn refute_by_any_way(model: HealingModel) {
+    let variant = model.variant;
+    let broken = HasDiscoveries::AnyOf([ONE_MANDATE].into());
+    let checker = model.checker().finish_when(broken).spawn_dfs().join();
+    assert!(checker.discovery(ONE_MANDATE).is_some(), "{variant:?} never violates: {ONE_MANDATE}");
+}
+
+/// Asserts that a variant lets two clusters grant, by events that are harmless with all rules.
 fn assert_rule_is_needed(variant: Variant, ttl: u8, events: &'static [Event]) {
     explore(&format!("the events of {variant:?}"), ttl, events, &[SUCCESSOR_GRANTS]);
     assert_violates(ONE_MANDATE, variant, ttl, events);
@@ -201,15 +209,52 @@ fn a_leader_that_does_not_read_its_clock_grants_after_a_pause() {
     assert_rule_is_needed(Variant::ExpiryUnchecked, 0, &[PAUSED, &[Resume]]);
 }
 
+/// All nodes lose DNS, and new nodes take their place in the records.
+const ISOLATED: Event = &[Cut("ABC"), StopDns("ABC"), Unlist("ABC"), Start("DE")];
+
 #[test]
-fn exception_a_whole_cluster_without_dns_grants_beside_its_replacement() {
-    let events: &[Event] = &[&[Cut("ABC"), StopDns("ABC"), Unlist("ABC"), Start("DE")]];
-    assert_violates(ONE_MANDATE, Variant::Correct, 0, events);
+fn a_whole_cluster_without_dns_stops_before_its_replacement_grants() {
+    let events: &[Event] = &[&[Cut("ABC"), StopDns("ABC")], &[Unlist("ABC"), Start("DE")]];
+    explore("all nodes lose DNS, and are replaced", 1, events, &[EMPTY_GRANTS, LAPSES]);
+    assert_violates(ONE_MANDATE, Variant::FailedLookupRenews, 1, events);
+    assert_violates(ONE_MANDATE, Variant::EmptySkipsDelay, 1, events);
 }
 
 #[test]
-fn exception_restarted_voters_have_forgotten_that_they_were_replaced() {
+fn a_whole_cluster_that_was_paused_does_not_grant_beside_its_replacement() {
+    let events: &[Event] =
+        &[&[Pause("ABC"), Unlist("ABC"), Start("DE")], &[Resume, Cut("ABC"), StopDns("ABC")]];
+    explore("all nodes are paused, and are replaced", 0, events, &[EMPTY_GRANTS]);
+}
+
+#[test]
+fn a_cluster_that_has_stopped_without_dns_does_not_resume_after_its_replacement() {
+    let events: &[Event] = &[ISOLATED, &[Kill("DE"), Unlist("DE"), List("ABC"), StartDns]];
+    explore("the replacement ends unseen", 0, events, &[EMPTY_GRANTS, SUCCESSOR_GRANTS]);
+    assert_violates(NO_RETURN, Variant::BlindnessIgnored, 0, events);
+}
+
+#[test]
+fn a_cluster_that_returns_to_the_records_never_grants_beside_its_replacement() {
+    let events: &[Event] = &[ISOLATED, &[Unlist("DE"), List("ABC"), StopDns("DE")]];
+    explore("the records change sides twice", 0, events, &[EMPTY_GRANTS, SUCCESSOR_GRANTS]);
+    refute_by_any_way(with_dns(Variant::ProofIsKept, 0, events));
+    refute_by_any_way(with_dns(Variant::OldRecordsEndWait, 0, events));
+}
+
+#[test]
+fn a_restart_that_forgets_a_lapse_lets_a_replaced_cluster_grant_again() {
     let events: &[Event] =
         &[&[Cut("AB"), Start("DE")], &[Kill("CDE"), Unlist("CDE"), Crash("AB"), Restart("AB")]];
+    explore("replaced voters restart", 0, events, &[SUCCESSOR_GRANTS]);
+    assert_violates(NO_RETURN, Variant::LapseNotStored, 0, events);
+}
+
+#[test]
+fn exception_an_operator_starts_the_data_of_a_cluster_that_was_replaced_while_it_was_down() {
+    let events: &[Event] = &[
+        &[Crash("ABC"), Unlist("ABC"), Start("DE")],
+        &[Kill("DE"), Unlist("DE"), List("ABC"), Restart("ABC")],
+    ];
     assert_violates(NO_RETURN, Variant::Correct, 0, events);
 }

@@ -7,8 +7,8 @@ use std::time::Duration;
 use stateright::{Model, Property};
 use turnstile_engine::base::time::Timestamp;
 use turnstile_engine::cluster::healing::{
-    HealingStatus, Lease, MARGIN, MandateState, Origin, Predecessor, RECORDS_VALIDITY, Report,
-    STARTUP_GRACE, Step,
+    HealingStatus, Lease, MARGIN, Mandate, MandateState, Origin, Predecessor, RECORDS_VALIDITY,
+    Report, STARTUP_GRACE, Step,
 };
 use turnstile_engine::model::grant::ClusterId;
 
@@ -63,6 +63,7 @@ impl FromIterator<usize> for Pods {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Change {
     Start(&'static str),
+    List(&'static str),
     Unlist(&'static str),
     Cut(&'static str),
     /// A cut by a firewall that refuses connections.
@@ -116,6 +117,8 @@ pub struct Pod {
     pub kept: Option<Cluster>,
     /// Whether its address refuses connections while no process runs.
     pub refuses: bool,
+    /// The cluster whose lapse its data directory records.
+    pub lapsed: Option<Cluster>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -124,6 +127,7 @@ pub struct Fleet {
     /// Beyond this age, no decision depends on how old something is.
     longest_wait: Duration,
     pub delay: Duration,
+    pub variant: Variant,
     pub pods: [Pod; PODS],
     /// The records of the last seconds. The first are one time to live old.
     records: VecDeque<Pods>,
@@ -255,6 +259,9 @@ impl Fleet {
         pod.run = Some(Run::new(now, origin, predecessor));
         pod.runs += 1;
         pod.kept = None;
+        if pod.lapsed.is_some() && pod.lapsed == pod.cluster {
+            self.run_mut(node).mandate = Mandate::after_lapse();
+        }
     }
 
     fn perform(&mut self, node: usize, (step, origin): (Step<usize>, Origin)) {
@@ -342,12 +349,17 @@ impl Fleet {
             let own = self.report(node);
             let raft = self.raft_status(node, model.variant);
             let seen = self.run_mut(node).receive(model, now);
-            let is_hasty = model.variant == Variant::SuccessorSkipsDelay && raft.is_successor;
+            let is_hasty = match model.variant {
+                Variant::SuccessorSkipsDelay => raft.is_successor,
+                Variant::EmptySkipsDelay => raft.needs_probation,
+                _ => false,
+            };
             let delay = if is_hasty { Duration::ZERO } else { own.healing.delay };
             let own = Report { healing: HealingStatus { delay, ..own.healing }, ..own };
             let voter_sets = self.voter_sets(node);
             self.run_mut(node).succession.set_voter_sets(voter_sets);
-            let step = self.run_mut(node).decide(now, own, raft);
+            let step = self.run_mut(node).decide(now, own, raft, model.variant);
+            self.store_lapse(node, own, raft);
             self.perform(node, step);
             if own.cluster.is_none() {
                 self.find_cluster(node, &seen);
@@ -365,8 +377,12 @@ impl Fleet {
     fn apply(&mut self, change: Change, variant: Variant) {
         match change {
             Change::Start(pods) => {
-                self.listed.0 |= Pods::named(pods).0;
+                self.apply(Change::List(pods), variant);
                 Pods::named(pods).iter().for_each(|node| self.start(node, Predecessor::Unknown));
+            }
+            Change::List(pods) => {
+                self.listed.0 |= Pods::named(pods).0;
+                self.api.iter_mut().for_each(|api| api.ended.0 &= !Pods::named(pods).0);
             }
             Change::Unlist(pods) | Change::End(pods) => {
                 let is_end = matches!(change, Change::End(_));
@@ -400,8 +416,8 @@ impl Fleet {
                 Pods::named(pods).iter().for_each(|node| self.start(node, Predecessor::Unknown));
             }
             Change::Inherit(pods) => {
-                let step =
-                    (Step::Inherit(Predecessor::MayRun), Origin::Successor { knows_all: false });
+                let origin = Origin::Successor { knows_all: false, known_to: None };
+                let step = (Step::Inherit(Predecessor::MayRun), origin);
                 Pods::named(pods).iter().for_each(|node| self.perform(node, step.clone()));
             }
             Change::StartAsNew(pods) => {
@@ -466,6 +482,7 @@ impl HealingModel {
             second: 0,
             longest_wait,
             delay,
+            variant: self.variant,
             pods: Default::default(),
             records: vec![listed; usize::from(self.ttl) + 1].into(),
             listed,

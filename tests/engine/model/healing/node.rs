@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use turnstile_engine::base::time::Timestamp;
 use turnstile_engine::cluster::healing::{
-    Answer, Contact, HealingStatus, LogPosition, Mandate, Origin, PeerView, Predecessor,
-    RaftStatus, Records, Report, Step, Succession, VoterSets,
+    Answer, Contact, HealingStatus, LogPosition, Mandate, MandateState, Origin, PeerView,
+    Predecessor, RaftStatus, Records, Report, Step, Succession, VoterSets,
 };
 use turnstile_engine::model::grant::{ClusterId, Incarnation, NodeId};
 
@@ -91,9 +91,21 @@ impl Run {
         now: Timestamp,
         own: Report,
         raft: RaftStatus,
+        variant: Variant,
     ) -> (Step<usize>, Origin) {
         let view = PeerView { now, own, records: self.records.as_ref(), contacts: &self.contacts };
-        self.mandate.update(&view, raft);
+        let refreshed = self.records.clone().map(|records| Records { asked_at: now, ..records });
+        let refreshed = PeerView { records: refreshed.as_ref(), ..view };
+        let is_fresh = view.has_fresh_records();
+        match variant {
+            Variant::BlindnessIgnored
+                if !is_fresh && own.healing.mandate == MandateState::Lapsed => {}
+            Variant::OldRecordsEndWait if is_fresh && raft.needs_probation => {
+                self.mandate.update(&refreshed, raft);
+            }
+            _ => self.mandate.update(&view, raft),
+        }
+        let view = if variant == Variant::ProofIsKept { refreshed } else { view };
         let step = self.succession.next(&view);
         let origin = self.succession.origin_after(&step, &view);
         (step, origin)
@@ -109,6 +121,10 @@ impl Fleet {
         let pod = &self.pods[node];
         let run = self.run(node);
         let id = node_id(node, pod.ids);
+        let mut status = run.succession.status(HealingStatus::default());
+        if self.variant == Variant::StrangersAreMissed {
+            status.known_to = self.api.and_then(|api| api.lease.cluster());
+        }
         Report {
             incarnation: Incarnation {
                 node: id,
@@ -128,9 +144,18 @@ impl Fleet {
                     log: pod
                         .cluster
                         .map(|cluster| LogPosition { term: 1, index: cluster.log.into() }),
-                    ..run.succession.status(HealingStatus::default())
+                    ..status
                 },
             ),
+        }
+    }
+
+    pub fn store_lapse(&mut self, node: usize, own: Report, raft: RaftStatus) {
+        let Run { mandate, records, contacts, .. } = self.run(node);
+        let view = PeerView { now: self.now(), own, records: records.as_ref(), contacts };
+        let has_lapsed = mandate.lapse_to_store(&view, raft);
+        if let Some(has_lapsed) = has_lapsed.filter(|_| self.variant != Variant::LapseNotStored) {
+            self.pods[node].lapsed = self.pods[node].cluster.filter(|_| has_lapsed);
         }
     }
 

@@ -36,6 +36,7 @@ impl fmt::Display for Trace {
 fn describe_change(change: Change) -> String {
     match change {
         Change::Start(pods) => format!("{pods} are listed, and start"),
+        Change::List(pods) => format!("{pods} return to the records"),
         Change::Unlist(pods) => format!("{pods} leave the records"),
         Change::Cut(pods) => format!("{pods} are cut off"),
         Change::Reject(pods) => format!("a firewall refuses the connections of {pods}"),

@@ -33,6 +33,18 @@ pub enum Variant {
     FailedLookupRenews,
     /// A successor acquires its mandate like a cluster that has restarted.
     SuccessorDoesNotWait,
+    /// An empty cluster waits only as long as a mandate lasts without the delay.
+    EmptySkipsDelay,
+    /// A node without a mandate ignores the time for which it has no fresh records.
+    BlindnessIgnored,
+    /// A node keeps its proof, however long it has no fresh records.
+    ProofIsKept,
+    /// Probation ends with any records that still support a mandate.
+    OldRecordsEndWait,
+    /// A restart forgets that the mandate has lapsed.
+    LapseNotStored,
+    /// Every node claims that the holder of the Lease knows it.
+    StrangersAreMissed,
     /// An empty cluster grants as soon as it has a mandate.
     NoProbation,
     /// Pings and lookups count from the arrival of their answers.

@@ -50,19 +50,20 @@ pub enum Event {
     Fenced,
     /// A cluster that had come from DNS, or whose Lease was deleted, created it.
     LeaseTakenWhileGranting,
-    /// The exceptions of `docs/internals/healing.md`. They need not happen.
+    /// A node started with a stored lapse.
+    RestartedAfterLapse,
+    /// The exceptions of `docs/guarantees.md`. They need not happen.
     Exception(Exception),
 }
 
-/// A situation in which the promises do not hold.
+/// An operator's act or choice, after which the promises do not hold.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Exception {
-    OutnumberedWithoutDns,
-    LapseForgotten,
-    UnknownNodeWithoutHealing,
+    DeletedByForce,
     LeaseDeleted,
-    NoLeaseLeft,
-    UnknownNodeWithDns,
+    SourceChanged,
+    OldDataStarted,
+    HealingOff,
 }
 
 const REQUIRED: [Event; 19] = [

@@ -190,6 +190,8 @@ impl Fleet {
         match self.random.random_range(0..if self.api.is_used() { 6 } else { 4 }) {
             0 => {
                 let span = self.random.random_range(10 * SECOND..=70 * SECOND);
+                let has_dns = !self.api.is_used() || self.api.may_migrate;
+                let span = if has_dns { span.min(self.delay + 4 * SECOND) } else { span };
                 self.stop_dns(self.now + span);
                 self.pass(span)?;
             }

@@ -270,7 +270,13 @@ impl Fleet {
     }
 
     pub fn new_storage(&mut self) -> Storage {
-        Storage { id: NodeId::new(self.random.random()), cluster: None, log: 0, is_replica: false }
+        Storage {
+            id: NodeId::new(self.random.random()),
+            cluster: None,
+            log: 0,
+            is_replica: false,
+            lapsed: None,
+        }
     }
 
     pub fn tell(&mut self, what: String) {

@@ -7,6 +7,7 @@ use turnstile_engine::model::grant::NodeId;
 
 use super::coverage::{Event, Exception};
 use super::fleet::{Fleet, Pod};
+use super::kubernetes::Phase;
 use super::platform::Calls;
 use crate::sim::clock::{Moment, SECOND};
 
@@ -36,7 +37,6 @@ pub struct Judge {
 #[derive(Debug)]
 pub struct Birth {
     at: Moment,
-    founder: NodeId,
     /// The cluster of the successor. `None` for an empty cluster.
     predecessor: Option<usize>,
     /// The nodes whose answers the founder had.
@@ -84,7 +84,6 @@ impl Fleet {
         let staying = staying.filter(|answer| !answer.report.is_leaving);
         Birth {
             at: self.now,
-            founder: node.incarnation.node,
             predecessor,
             known: staying.map(|answer| answer.report.incarnation.node).collect(),
             owed_policies,
@@ -135,7 +134,12 @@ impl Fleet {
             let has_lease =
                 self.api.is_used() && !self.api.may_migrate && !self.api.was_lease_deleted;
             let forgotten = !has_lease && self.has_forgotten(id, leader, at);
-            let forgotten = forgotten.then_some(Exception::LapseForgotten);
+            let cause = match (self.api.was_lease_deleted, self.api.may_migrate) {
+                (true, _) => Exception::LeaseDeleted,
+                (false, true) => Exception::SourceChanged,
+                (false, false) => Exception::OldDataStarted,
+            };
+            let forgotten = forgotten.then_some(cause);
             let exception = self.exception(id, other).or(self.exception(other, id)).or(forgotten);
             return self.excuse(exception, ("a replaced cluster never grants again", what));
         }
@@ -207,29 +211,38 @@ impl Fleet {
         let is_stranger =
             |pod: &Pod| birth.predecessor != Some(old) || !birth.known.contains(&pod.storage.id);
         if members().any(|(pod, _)| !pod.heals && is_stranger(pod)) {
-            return Some(Exception::UnknownNodeWithoutHealing);
+            return Some(Exception::HealingOff);
         }
-        let is_outnumbered = holders().any(|(_, node)| {
+        // Only the holder of the Lease goes on without fresh records.
+        let lacks_api = holders().any(|(_, node)| {
             // A paused node has not yet noticed that its records are old.
             let is_old = |records: &Records<_>| {
                 records.asked_at + RECORDS_VALIDITY <= node.clock.at(self.now)
             };
             let is_asleep =
                 node.paused_until > self.now && node.records.as_ref().is_some_and(is_old);
-            let is_blind = node.blind_at >= birth.at || is_asleep;
-            is_blind && !node.met.contains(&birth.founder)
+            node.view.is_some() && (node.blind_at >= birth.at || is_asleep)
         });
+        let has_dns = |id| self.members(id).iter().any(|address| self.node(address).view.is_none());
         let has_stale_dns = birth.ignores_ttl && holders().any(|(_, node)| node.view.is_none());
-        (birth.excuse)
-            .or(is_outnumbered.then_some(Exception::OutnumberedWithoutDns))
-            .or(has_stale_dns.then_some(Exception::UnknownNodeWithDns))
+        let is_gone = |(pod, _): (&Pod, _)| pod.object.phase == Phase::Gone;
+        let acts = [
+            (Exception::DeletedByForce, lacks_api && holders().all(is_gone)),
+            (Exception::LeaseDeleted, lacks_api && self.api.was_lease_deleted),
+            (Exception::SourceChanged, has_stale_dns || (lacks_api && has_dns(new))),
+        ];
+        birth.excuse.or(acts.into_iter().find_map(|(act, applies)| applies.then_some(act)))
     }
 
-    /// Whether no node that the leader reaches has had a mandate in its current run before `at`.
+    /// Whether no node that the leader reaches has had a mandate in its current run before `at`, or
+    /// has stored a lapse.
     fn has_forgotten(&self, id: usize, leader: usize, at: Moment) -> bool {
         let members = self.members(id);
         let reached = self.node(leader).reports(self.now).map(|(address, _)| address);
         let mut reached = reached.chain([leader]).filter(|address| members.has(*address));
-        reached.all(|address| self.node(address).first_mandate_at.is_none_or(|first| first > at))
+        reached.all(|address| {
+            let node = self.node(address);
+            node.first_mandate_at.is_none_or(|first| first > at) && !node.had_lapsed
+        })
     }
 }

@@ -29,6 +29,8 @@ pub struct Storage {
     /// How many entries of its cluster's log it has.
     pub log: usize,
     pub is_replica: bool,
+    /// The cluster whose mandate it has seen lapse.
+    pub lapsed: Option<usize>,
 }
 
 #[derive(Debug)]
@@ -67,13 +69,13 @@ pub struct Node {
     /// Until when it reports that its cluster grants.
     pub serves_until: Moment,
     pub first_mandate_at: Option<Moment>,
+    /// Whether it has started with a stored lapse.
+    pub had_lapsed: bool,
     /// When it first had a mandate, and was not on probation.
     pub may_grant_since: Option<Moment>,
     /// The newest stamp of its log, and when it was applied.
     pub applied: (LedgerTime, Timestamp),
     pub leader_clock: LeaderClock,
-    /// For the judge: the nodes that have answered it, and have not announced their end.
-    pub met: BTreeSet<NodeId>,
     /// For the judge: when it last was without current records.
     pub blind_at: Moment,
 }
@@ -105,13 +107,8 @@ impl Node {
                 contact.refused_at = Some(asked_at);
                 continue;
             };
-            let former = contact.answer.replace(Answer { asked_at, report });
+            contact.answer = Some(Answer { asked_at, report });
             self.known_at[address] = now;
-            if report.is_leaving {
-                self.met.remove(&report.incarnation.node);
-            } else if former.is_none_or(|former| former.report.incarnation != report.incarnation) {
-                self.met.insert(report.incarnation.node);
-            }
         }
     }
 
@@ -121,9 +118,10 @@ impl Node {
         let listed: Addresses = listed.copied().collect();
         let mut new = Addresses(std::mem::take(&mut self.hints).0 | listed.0);
         new.iter().for_each(|address| self.known_at[address] = now);
+        let lacks_api = self.view.as_ref().is_some_and(|view| !view.is_watching);
         self.contacts.retain(|address, _| {
             new.0 &= !(1 << address);
-            now < self.known_at[*address] + FORGOTTEN_AFTER
+            lacks_api || now < self.known_at[*address] + FORGOTTEN_AFTER
         });
         self.contacts.extend(new.iter().map(|address| (address, Contact::default())));
     }
@@ -143,12 +141,16 @@ impl Fleet {
             };
         let local = clock.at(self.now);
         let is_terminated = pod.node.as_ref().is_some_and(|node| node.is_terminated);
+        let has_lapsed = pod.storage.lapsed.is_some_and(|id| pod.storage.cluster == Some(id));
+        if has_lapsed {
+            self.coverage.count(Event::RestartedAfterLapse);
+        }
         pod.starts_at = None;
         pod.refuses = true;
         pod.node = Some(Box::new(Node {
             incarnation: Incarnation { node: pod.storage.id, run },
             clock,
-            mandate: Mandate::new(former),
+            mandate: if has_lapsed { Mandate::after_lapse() } else { Mandate::new(former) },
             succession: Succession::new(local, origin, self.expect),
             step: Step::Stay,
             kept: None,
@@ -170,10 +172,10 @@ impl Fleet {
             leaving_since: None,
             serves_until: 0,
             first_mandate_at: None,
+            had_lapsed: has_lapsed,
             may_grant_since: None,
             applied: (LedgerTime::ZERO, local),
             leader_clock: LeaderClock::default(),
-            met: BTreeSet::new(),
             blind_at: 0,
         }));
     }
@@ -336,6 +338,7 @@ impl Fleet {
             node.mandate.update(&view, raft);
         }
         let state = node.mandate.state();
+        let has_lapsed = node.mandate.lapse_to_store(&view, raft);
         let step = node.succession.next(&view);
         let is_last = !matches!(step, Step::Stay | Step::Wait(_));
         let origin = if is_last { node.succession.origin_after(&step, &view) } else { Origin::New };
@@ -347,6 +350,10 @@ impl Fleet {
         }
         if (state == MandateState::Held && !node.mandate.is_on_probation()) || !own.healing.heals {
             node.may_grant_since.get_or_insert(now);
+        }
+        if let Some(has_lapsed) = has_lapsed {
+            let storage = &mut self.pods[address].storage;
+            storage.lapsed = storage.cluster.filter(|_| has_lapsed);
         }
         if state != former && raft.is_replica {
             self.tell(format!("pod {address} of cluster {:?}: {state:?}", own.cluster.unwrap().0));

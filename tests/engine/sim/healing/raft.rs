@@ -173,7 +173,7 @@ impl Fleet {
     }
 
     pub fn raft_status(&self, address: usize) -> RaftStatus {
-        let Storage { cluster, is_replica, log, id } = self.pods[address].storage;
+        let Storage { cluster, is_replica, log, id, .. } = self.pods[address].storage;
         let Some(index) = cluster else { return RaftStatus::default() };
         let cluster = &self.clusters[index];
         let node = self.node(address);

@@ -68,6 +68,7 @@ fn mandates<T: PartialEq>(
     let mut mandate = Mandate::new(predecessor);
     watched(ttl, history, |mut view| {
         view.own.healing = mandate.status_at(view.now, view.own.healing);
+        view.own.healing.known_to = raft.is_successor.then_some(OTHER);
         view.own.healing.log = view.own.healing.log.filter(|_| !raft.needs_probation);
         mandate.update(&view, raft);
         read(&mandate)
@@ -103,7 +104,7 @@ fn assert_rows<T: PartialEq + std::fmt::Debug>(rows: impl Iterator<Item = (&'sta
 fn an_empty_cluster_takes_the_lease_at_once_only_if_nothing_hints_at_another() {
     let at_once = |second| Some((second, true));
     let at = |second| Some((second, false));
-    let cases: [(&str, History<'_>, _); 14] = [
+    let cases: [(&str, History<'_>, _); 17] = [
         ("a first deploy", &[(90, "- omm")], at_once(0)),
         ("a pod is starting", &[(90, "- omw")], at_once(0)),
         ("a ready pod refuses", &[(90, "- omr")], at(71)),
@@ -113,6 +114,9 @@ fn an_empty_cluster_takes_the_lease_at_once_only_if_nothing_hints_at_another() {
         ("an orderly end", &[(90, "(other) ommY")], at_once(0)),
         ("an old pod still runs", &[(3, "(other) ommf"), (90, "(other) ommY")], at_once(3)),
         ("all old pods have crashed", &[(90, "other ommY")], at(11)),
+        ("an old pod may run", &[(900, "other omms")], None),
+        ("it ends at last", &[(200, "other omms"), (90, "other ommY")], at(211)),
+        ("a new pod does not start", &[(90, "other ommw")], at(71)),
         ("a cluster without the Lease", &[(3, "- ommf"), (90, "- ommR")], at(14)),
         ("a pod has ended", &[(90, "- ommY")], at(11)),
         ("a pod was deleted by force", &[(3, "- omms"), (90, "- ommS")], at(14)),
@@ -281,6 +285,20 @@ fn a_node_founds_a_cluster_at_once_only_if_no_other_can_exist() {
         let mut candidacy = Candidacy::default();
         let claims = watched(0, history, |view| candidacy.claim(&view).is_some());
         (name, claims.into_iter().find_map(|(second, may)| may.then_some(second)), expected)
+    }));
+}
+
+#[test]
+fn without_the_api_a_mandate_lasts_while_the_holder_misses_no_node() {
+    let cases: [(&str, History<'_>, _); 4] = [
+        ("a node leaves", &[(10, "own omm"), (1, "own !ome"), (200, "own !oms")], None),
+        ("a node is silent", &[(10, "own omm"), (90, "own !oms")], Some(77)),
+        ("a later node is", &[(1, "own omm"), (19, "own !ommM"), (90, "own !ommS")], Some(83)),
+        ("it is the successor", &[(1, "own omm"), (19, "own !ommM"), (90, "own !ommG")], Some(83)),
+    ];
+    assert_rows(cases.into_iter().map(|(case, history, ends_at)| {
+        let states = mandates(LEADS, Unknown, 0, history, Mandate::state);
+        (case, states.get(1).map(|(second, _)| *second), ends_at)
     }));
 }
 

@@ -177,11 +177,9 @@ fn a_mandate_lasts_while_no_other_cluster_can_have_a_majority() {
         ("half grant in another cluster", &[(10, "ommm"), (30, "omvv")], Some(13)),
         ("silent pods become the majority", &[(10, "omm"), (30, "omsss")], Some(13)),
         ("it is no longer listed", &[(10, "omm"), (30, "Oms")], Some(13)),
-        ("DNS fails", &[(10, "omm"), (90, "!omm")], None),
-        ("DNS fails, and a node leaves", &[(10, "omm"), (1, "!ome"), (90, "!oms")], None),
+        ("DNS fails briefly", &[(10, "omm"), (7, "!omm"), (30, "omm")], None),
+        ("DNS fails", &[(10, "omm"), (90, "!omm")], Some(17)),
         ("DNS fails, and a node is silent", &[(10, "omm"), (30, "!oms")], Some(17)),
-        ("a later node is silent", &[(1, "omm"), (19, "!ommM"), (9, "!ommS")], Some(23)),
-        ("a later node is the successor", &[(1, "omm"), (19, "!ommM"), (9, "!ommG")], Some(23)),
         ("stale records lack a node", &[(9, "ommM"), (1, "ommS"), (30, "!ommS")], Some(17)),
         ("most have left", &[(10, "omm"), (1, "oee"), (10, "oss"), (30, "oSS")], None),
         // New pods there could have a mandate after 10 + 2 * 5 + 11 s.
@@ -207,7 +205,8 @@ fn a_new_mandate_begins_when_any_other_has_ended() {
         (FOUNDER, MayRun, &[(10, "oms"), (8, "oss"), (40, "oms")], Some(39)),
         (FOUNDER, MayRun, &[(10, "oms"), (40, "!oms")], None),
         (LEADER, MayRun, &[(40, "!omm")], None),
-        (only_voter, MayRun, &[(1, "!o")], Some(0)),
+        (only_voter, MayRun, &[(40, "!o")], None),
+        (RaftStatus { is_new: true, ..only_voter }, MayRun, &[(1, "!o")], Some(0)),
         (SUCCESSOR, MayRun, &[(40, "omm")], Some(16)),
         (SUCCESSOR, MayRun, &[(40, "ommss")], Some(21)),
         (SUCCESSOR, AccountedFor, &[(40, "omr")], Some(7)),
@@ -236,7 +235,8 @@ fn a_new_mandate_begins_when_any_other_has_ended() {
 #[test]
 fn a_lapse_ends_only_if_no_other_cluster_can_have_granted() {
     let cases: &[(&str, History<'_>, MandateState)] = &[
-        ("all are back", &[(5, "omm"), (30, "!oss"), (1, "omm")], Held),
+        ("all are back", &[(5, "omm"), (30, "oss"), (1, "omm")], Held),
+        ("all are back, and so is DNS", &[(5, "omm"), (30, "!omm"), (30, "omm")], Lapsed),
         ("the missing node was no majority", &[(5, "omm"), (30, "oss"), (15, "oms")], Held),
         ("it did not see the records", &[(5, "omm"), (30, "!oss"), (30, "oms")], Lapsed),
         ("new pods were a majority with it", &[(5, "omm"), (30, "omsss"), (30, "omSSS")], Lapsed),
@@ -248,6 +248,39 @@ fn a_lapse_ends_only_if_no_other_cluster_can_have_granted() {
         let states = mandates(LEADER, MayRun, 0, history);
         assert_eq!(states[1].1, Lapsed, "{case}");
         assert_eq!(states.last().unwrap().1, *state, "{case}");
+    }
+}
+
+#[test]
+fn a_stored_lapse_ends_only_when_a_member_has_a_mandate() {
+    let cases: [(RaftStatus, History<'_>, &[_]); 3] = [
+        (LEADER, &[(40, "omm")], &[(0, (Lapsed, Some(true)))]),
+        (
+            FOLLOWER,
+            &[(5, "omm"), (5, "ohm")],
+            &[(0, (Lapsed, Some(true))), (5, (Held, Some(false)))],
+        ),
+        (
+            RaftStatus::default(),
+            &[(5, "omm"), (5, "ohm")],
+            &[(0, (Lapsed, Some(true))), (5, (Awaited, Some(false)))],
+        ),
+    ];
+    for (raft, history, expected) in cases {
+        let mut mandate = Mandate::after_lapse();
+        let states = changes(0, history, |view| {
+            mandate.update(&view, raft);
+            (mandate.state(), mandate.lapse_to_store(&view, raft))
+        });
+        assert_eq!(states, expected, "{raft:?}");
+    }
+}
+
+#[test]
+fn a_node_differs_in_healing_unless_its_cluster_is_mixed_already() {
+    for (peers, differing) in [("omm", None), ("onn", Some(2)), ("onm", None), ("onv", Some(1))] {
+        let found = changes(0, &[(1, peers)], |view| view.differs_in_healing(Some(OWN)).copied());
+        assert_eq!(found, [(0, differing)], "{peers}");
     }
 }
 
@@ -274,6 +307,8 @@ fn a_node_gives_its_cluster_up_only_for_a_better_one() {
         (&[(5, "ohm"), (30, "orruu")], (13, Step::Inherit(MayRunAt(addresses([]))))),
         // While silent, the voters may have handed over to nodes that this node does not know.
         (&[(5, "ohm"), (5, "oss"), (30, "oRRuu")], (11, Step::Inherit(MayRun))),
+        // Without DNS, the node cannot know whether new nodes have founded another cluster.
+        (&[(5, "ohm"), (20, "!omm"), (30, "oRRuu")], (26, Step::Inherit(MayRun))),
         (&[(5, "ohm"), (30, "oSSbu")], (8, Step::Wait(Obstacle::InProgress))),
         (&[(5, "ohm"), (30, "oSStu")], (9, Step::Inherit(MayRun))),
         // Only an empty cluster needs `expect` nodes.
@@ -411,7 +446,7 @@ fn an_empty_cluster_is_on_probation_until_it_has_waited_like_a_successor() {
         (founder, 5, &[(3, "omm"), (30, "omms")], Some(21)),
         (founder, 0, &[(3, "omm"), (30, "ommsss")], None),
         (founder, 0, &[(1, "omm"), (30, "!omm")], None),
-        (RaftStatus { is_only_voter: true, ..founder }, 0, &[(30, "!o")], Some(11)),
+        (RaftStatus { is_only_voter: true, ..founder }, 0, &[(30, "!o")], None),
         (FOUNDER, 5, &[(30, "omm")], Some(0)),
         (RaftStatus::default(), 5, &[(30, "ohm")], None),
     ];

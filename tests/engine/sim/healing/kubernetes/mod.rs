@@ -290,7 +290,7 @@ impl Fleet {
         self.clusters[id].birth.excuse = if former == Lease::Unused && self.api.was_lease_deleted {
             Some(Exception::LeaseDeleted)
         } else {
-            (is_unnamed && self.api.may_migrate).then_some(Exception::NoLeaseLeft)
+            (is_unnamed && self.api.may_migrate).then_some(Exception::SourceChanged)
         };
     }
 

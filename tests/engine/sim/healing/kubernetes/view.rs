@@ -22,7 +22,7 @@ pub struct View {
     ended: BTreeMap<usize, Timestamp>,
     /// When the pods were last known to be current.
     watched_at: Option<Timestamp>,
-    is_watching: bool,
+    pub is_watching: bool,
     watches_at: Moment,
     pub(super) reading: Option<Reading>,
     read_at: Option<Timestamp>,
