@@ -114,6 +114,16 @@ impl Cluster {
         Ok(cluster)
     }
 
+    /// Starts two nodes in place of the killed voters, and waits until a new cluster grants. A new
+    /// node may serve long before that, as an observer of the previous cluster.
+    ///
+    /// # Errors
+    /// When a node does not start, or nothing is granted.
+    pub(crate) async fn heal(&mut self) -> Result<(), ClusterError> {
+        self.add(2).await?;
+        self.until_granting().await
+    }
+
     /// Returns when the hold of the new cluster has ended.
     async fn until_granting(&self) -> Result<(), ClusterError> {
         let failed = |error: &dyn Error| ClusterError::NoGrant { reason: error.to_string() };

@@ -13,7 +13,7 @@ use crate::cli::lab::load::Counts;
 /// The share of its slots that a saturated connection is expected to leave free at most.
 const SPARE_SHARE: f64 = 0.01;
 
-/// How long a cluster may take to heal, without its hold.
+/// How long a cluster may take to heal, with its hold.
 pub(crate) const LONGEST_HEALING: Duration = Duration::from_secs(20);
 
 /// All guarantees, in the order of the final page.

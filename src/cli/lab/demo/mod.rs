@@ -318,7 +318,7 @@ impl Run<'_> {
         let Self { cluster, view, signals, .. } = self;
         view.prolong(guarantees::LONGEST_HEALING);
         let has_healed = tokio::select! {
-            added = cluster.add(2) => added.map(|()| true)?,
+            healed = cluster.heal() => healed.map(|()| true)?,
             () = signals.shutdown_requested() => false,
             () = view.follow() => false,
         };
