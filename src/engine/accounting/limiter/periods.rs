@@ -63,7 +63,10 @@ impl Limiter {
     ) -> LedgerTime {
         let limit = entry.limit;
         let counts_for = limit.charge_ahead_time() + limit.delivery_bound() + limit.span();
-        let longest = at + counts_for.saturating_sub(age);
+        // The report of a lost call is lost too.
+        let is_guarded = self.guards_every_limit && !limit.is_concurrent();
+        let unreported = if is_guarded { limit.unreported_guard() } else { Duration::ZERO };
+        let longest = at + (counts_for + unreported).saturating_sub(age);
         let (LimitState::Quota(quota), true) = (&entry.state, self.has_newest_rules) else {
             return longest;
         };
