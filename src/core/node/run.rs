@@ -40,7 +40,7 @@ pub(super) enum RunEnd {
     /// The node stops.
     Stop(StopReason),
     /// The node continues in another cluster.
-    Restart(Restart),
+    Restart(Box<Restart>),
 }
 
 /// What the node's handles use of a run that serves.
@@ -154,7 +154,7 @@ impl Run {
             let healer = Healer::new(peers.parts(), Arc::clone(&consensus), healing);
             let lapses = healer.store_lapses();
             run.end_with(async move { RunEnd::Stop(lapses.await) });
-            run.end_with(async move { RunEnd::Restart(healer.run().await) });
+            run.end_with(async move { RunEnd::Restart(Box::new(healer.run().await)) });
             run.end_with(replace_reverted_log(RevertedLogWatch::new(peers.parts()), keeps_id));
             run.tasks.spawn(peers::serve(
                 PeerServer::new(peers.parts(), served),
@@ -189,7 +189,6 @@ impl Run {
     ///
     /// # Errors
     /// If the run ends before it serves.
-    #[expect(clippy::result_large_err, reason = "a run ends once")]
     pub(super) async fn serve(
         &mut self,
         config: &NodeConfig,
@@ -420,7 +419,8 @@ async fn replace_reverted_log(log: RevertedLogWatch, keeps_id: bool) -> RunEnd {
         return RunEnd::Stop(StopReason::internal(format!("{cause}: {remedy}")));
     }
     events::warn!("{cause}: it joins again under a new id, and keeps the files in `retired`");
-    RunEnd::Restart(Restart { role: NextRole::Replacement, inheritance: Inheritance::default() })
+    let restart = Restart { role: NextRole::Replacement, inheritance: Inheritance::default() };
+    RunEnd::Restart(Box::new(restart))
 }
 
 /// The cold-start wait of a successor. In a forced cluster, each connection waits a whole window.

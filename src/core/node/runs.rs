@@ -139,7 +139,7 @@ impl Runs {
         loop {
             match self.run.serve(&self.config, &self.memory).await {
                 Ok(serving) => return Ok(serving),
-                Err(RunEnd::Restart(restart)) => self.restart(restart).await?,
+                Err(RunEnd::Restart(restart)) => self.restart(*restart).await?,
                 Err(RunEnd::Stop(reason)) => {
                     self.run.stop().await;
                     return Err(StartError::Stopped { reason });
@@ -195,7 +195,7 @@ impl Runs {
             };
             let restart = match end {
                 RunEnd::Stop(reason) => return Some(reason),
-                RunEnd::Restart(restart) => restart,
+                RunEnd::Restart(restart) => *restart,
             };
             if let Err(error) = self.restart(restart).await {
                 return Some(stop_reason_of(error));

@@ -99,8 +99,10 @@ fn the_page_is_cut_to_the_height_of_the_terminal() {
 #[test]
 fn the_page_fits_80_columns_and_q_ends_it() {
     let node = RunningNode::in_memory();
-    let acquire =
-        format!("acquire test/{} --limit 1/1h --limit 90000/1m:tokens", "long".repeat(30));
+    let acquire = format!(
+        "acquire test/{} --limit 1/1h --limit 90000/1m:tokens --tokens 1",
+        "long".repeat(30)
+    );
     node.succeed(&acquire);
     let _waiting = node.start_command(&acquire.split(' ').collect::<Vec<_>>());
     let mut terminal = Terminal::start_top(&node, 24);

@@ -28,9 +28,14 @@ async fn the_stated_usage_counts_when_the_call_has_returned() {
             "answer"
         });
         assert_eq!(call.await, Ok("answer"));
-        let blocking = throttler.blocking();
-        let call = move || blocking.throttle_with(&model, |report| report.reconcile(200));
-        spawn_blocking(call).await.unwrap().unwrap();
+        let in_thread = throttler.clone();
+        let call = move || {
+            let request = in_thread.request(&model).tokens(1);
+            in_thread
+                .blocking()
+                .block_on(request.throttle_with(async |report| report.reconcile(200)))
+        };
+        spawn_blocking(call).await.unwrap().unwrap().unwrap();
         assert!(!has_tokens(&throttler, 501).await);
         assert!(has_tokens(&throttler, 500).await);
     })
