@@ -3,6 +3,7 @@
 //! 1. A reading counts if its grant is newer than that of the last one. Its size is the count.
 //! 2. The room is its remainder, plus a bucket's refill, less all that came after its grant. Our
 //!    own figure stays if it differs from that only by the calls just before or after the grant.
+//!    The calls of the last 2 s count as just before it, unless the platform is known to be prompt.
 //! 3. A call goes if it fits into the room, above what is left to others. In a window it also goes
 //!    if it fits into the size beside our own calls and those of others, which count for one
 //!    window. A paced call must always fit beside our own calls.
@@ -48,6 +49,8 @@ pub(super) struct Known {
     ends_at: LedgerTime,
     read_at: LedgerTime,
     is_lagging: bool,
+    /// Whether a reading has counted exactly our calls, and none has counted more since.
+    is_prompt: bool,
     /// The reading's own remainder, if it has named a reset.
     shown: Option<i64>,
     pub(super) others: i64,
@@ -247,6 +250,19 @@ impl Budget {
             .position(|entry| matches!(entry, Entry::Grant { request, .. } if *request == of))
     }
 
+    /// What was granted in the 2 s up to a grant. A call is forgotten after one window.
+    fn recent(&self, limit: RateLimit, index: usize, granted_at: LedgerTime) -> i64 {
+        let time_of = |entry: &Entry| match entry {
+            Entry::Grant { at, .. } => Some(*at),
+            _ => None,
+        };
+        let newest = self.journal.iter().rev().find_map(time_of).unwrap_or(granted_at);
+        let is_recent = |at| granted_at <= at + 2 * SECOND && newest <= at + limit.window();
+        let first = self.journal.iter().position(|entry| time_of(entry).is_some_and(is_recent));
+        let first = first.unwrap_or(index).min(index);
+        Self::sum(&self.journal[first..=first]) + Self::sum(&self.journal[first + 1..=index]).max(0)
+    }
+
     /// Rules 1 and 2.
     pub(super) fn report(
         &mut self,
@@ -285,34 +301,39 @@ impl Budget {
         let refill = if is_bucket { refill(limit, size, now.saturating_since(at)) } else { 0 };
         let high = ((remaining + refill).min(size) - Self::sum(after)).min(size);
         let overtaken: i64 = overtaken.sum();
-        let low = high - overtaken;
         let overtaking = after.iter().map(|entry| match *entry {
             Entry::Grant { at: then, amount, .. } if then <= at + just => amount,
             _ => 0,
         });
         let overtaking: i64 = overtaking.sum();
+        let reset = match reading.renewal {
+            Renewal::Reset(time) if !is_bucket => Some(time),
+            _ => None,
+        };
+        let expected = reset.map_or(used, |reset| {
+            let is_over = |end| end <= at && end + limit.window() * 7 / 8 + SECOND <= at + reset;
+            let earlier = self.known.filter(|known| !known.resets_at().is_some_and(is_over));
+            (earlier.map_or(0, |known| known.ours) + since).clamp(0, used)
+        });
+        let excess = size - remaining - expected;
+        let was_prompt = self.known.is_some_and(|known| known.is_prompt);
+        let is_prompt = excess == 0 || was_prompt && excess <= overtaking;
+        let is_lagging =
+            reading.source == Some(Source::Salesforce) || is_bucket && remaining == size;
+        let recent = if is_prompt || is_lagging { 0 } else { self.recent(limit, index, at) };
+        let uncertain = overtaken.max(recent);
         let alike =
             self.known.filter(|known| known.size == size).map(|known| known.room(limit, now));
         let left = match alike.unwrap_or(size - used - Self::sum(after)) {
-            own if low <= own && own <= high + overtaking => own,
-            own if alike.is_some() && own > high => high,
-            _ => low,
+            own if own <= high + overtaking => own.max(high - uncertain),
+            _ if alike.is_some() => high,
+            _ => high - overtaken,
         };
         let is_same = |known: &Known| {
             (known.size, known.is_bucket, known.room(limit, now)) == (size, is_bucket, left)
         };
         let kept = self.known.filter(is_same).map(|known| known.exact_room(limit, now));
-        let reset = match reading.renewal {
-            Renewal::Reset(time) if !is_bucket => Some(time),
-            _ => None,
-        };
-        let ours = reset.map_or(used, |reset| {
-            let is_over = |end| end <= at && end + limit.window() * 7 / 8 + SECOND <= at + reset;
-            let earlier = self.known.filter(|known| !known.resets_at().is_some_and(is_over));
-            (earlier.map_or(0, |known| known.ours) + since)
-                .clamp(0, used)
-                .min(size - remaining + overtaken)
-        });
+        let ours = reset.map_or(used, |_| expected.min(size - remaining + uncertain));
         let others = size - remaining - ours;
         self.known = Some(Known {
             size,
@@ -324,8 +345,8 @@ impl Budget {
             others: if !is_bucket && others > overtaking { others } else { 0 },
             ours,
             read_at: now,
-            is_lagging: reading.source == Some(Source::Salesforce)
-                || is_bucket && remaining == size,
+            is_lagging,
+            is_prompt,
             max_pause,
         });
     }
