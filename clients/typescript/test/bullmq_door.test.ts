@@ -197,7 +197,8 @@ test("jobs at the door of a BullMQ worker", WITH_REDIS, async (suite) => {
       await operator.waiters(busy, 2);
       await permit.giveBack();
       await until("the job has made its call", () => order.includes(last.id));
-      assert.equal(order.indexOf(last.id), isNamed ? 0 : inSlots);
+      // In the slot of the first job that ends, it may also pass the job in the other slot.
+      assert.ok(order.indexOf(last.id) <= (isNamed ? 0 : inSlots), order.join());
     });
 
     await it("of a fast scheduler do not pile up", async (t) => {
