@@ -113,7 +113,7 @@ enum Command {
     Resume(admin::ConnectionArgs),
     /// Forget all charges of a connection or scope, such as a wrong report of tokens
     Reset(operate::ResetArgs),
-    /// End the wait of a new cluster, if no former one has used the limits
+    /// End the wait of a new cluster, if no cluster came before
     EndWait(operate::EndWaitArgs),
     /// Print all that operators have set, and the charges of long windows
     Export(state::ExportArgs),

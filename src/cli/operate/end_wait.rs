@@ -7,8 +7,8 @@ use crate::wire::v1::admin_service_client::AdminServiceClient;
 /// Flags of `turnstile end-wait`.
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = "\
-Run it after a first deploy. If a former cluster has used a limit, the new one grants those calls
-again.
+Run it after a first deploy, and not after a crash. It ends the wait of every connection, so the
+calls of a former cluster that no checkpoint has are granted again.
 
 Example:
   turnstile end-wait")]

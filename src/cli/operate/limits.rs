@@ -49,7 +49,7 @@ pub(crate) struct SetArgs {
     pattern: PatternArgs,
     #[command(flatten)]
     limits: LimitsArgs,
-    /// Replace all limits of callers and their headroom, not only those of the same kind and window
+    /// Replace all limits of callers and of this pattern, not only those of the same kind and window
     #[arg(long)]
     replace_all: bool,
     /// Only `upstreams set` has this flag. Here it gets an error with the remedy.
@@ -126,7 +126,11 @@ async fn set(args: SetArgs) -> Result<(), CommandError> {
     admin::write(&if args.json {
         admin::json_line(&JsonPolicySet::from(&set))?
     } else {
-        let before = if set.has_replaced { ", replacing the previous limits" } else { "" };
+        let before = match list_of_sent(&set.kept_limits) {
+            Some(kept) => format!(", and still {kept}"),
+            None if set.has_replaced => ", replacing the previous limits".to_owned(),
+            None => String::new(),
+        };
         let reach = reach_of(&set, &pattern);
         format!("{} may take {}{before}\n{reach}", name(&pattern), list_of(&policy.limits))
     })
@@ -141,12 +145,17 @@ fn reach_of(set: &v1::SetLimitsResponse, pattern: &LimitPattern) -> String {
         1 => format!("1 known {kind}"),
         _ => format!("{matched} known {kind}s"),
     };
-    let replaced = set.replaced_limits.iter().filter_map(|limit| parse_limit(limit).ok());
-    let replaced: Vec<String> = replaced.map(|limit| limit.to_string()).collect();
-    if replaced.is_empty() {
-        return format!("it matches {matches}\n");
-    }
-    format!("it matches {matches}, and replaces the callers' {}\n", replaced.join(", "))
+    list_of_sent(&set.replaced_limits).map_or_else(
+        || format!("it matches {matches}\n"),
+        |replaced| format!("it matches {matches}, and replaces the callers' {replaced}\n"),
+    )
+}
+
+/// The limits of a response as text. `None` if there are none.
+fn list_of_sent(limits: &[v1::RateLimit]) -> Option<String> {
+    let parsed = limits.iter().filter_map(|limit| parse_limit(limit).ok());
+    let texts: Vec<String> = parsed.map(|limit| limit.to_string()).collect();
+    (!texts.is_empty()).then(|| texts.join(", "))
 }
 
 async fn get(args: ConnectionArgs) -> Result<(), CommandError> {

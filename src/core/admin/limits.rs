@@ -26,14 +26,14 @@ pub(super) struct Committed {
 }
 
 impl Admin {
-    /// Sets limits for all connections or scopes that match `pattern`. Each limit replaces the
-    /// callers' limits of the same kind and window, and keeps their headroom unless it has its own.
-    /// Waiting requests keep their positions, and earlier grants still count. Returns whether this
-    /// has replaced other limits of the same pattern.
+    /// Sets limits for all connections or scopes that match `pattern`. Each limit replaces only the
+    /// limits of the same kind and window: those of the callers, whose headroom it keeps unless it
+    /// has its own, and those that the pattern had. Waiting requests keep their positions, and
+    /// earlier grants still count. Returns whether the pattern had limits before.
     ///
     /// # Errors
-    /// When there are too many patterns, a node of release 0.5.0 may still run, the cluster does
-    /// not answer, or the node has stopped.
+    /// When there are too many patterns or limits, a node of release 0.5.0 may still run, the
+    /// cluster does not answer, or the node has stopped.
     pub async fn set_limits(
         &self,
         pattern: LimitPattern,
@@ -42,7 +42,7 @@ impl Admin {
         self.set_policy(pattern, Policy::partial(limits)).await
     }
 
-    /// As [`Admin::set_limits`], but replaces all limits that callers state, and their headroom.
+    /// As [`Admin::set_limits`], but replaces all limits of the callers and of the pattern.
     ///
     /// # Errors
     /// When there are too many patterns, the cluster does not answer, or the node has stopped.
@@ -68,6 +68,7 @@ impl Admin {
         match self.commit_for(Audience::Replicas, &command).await?.outcome {
             CommandOutcome::LimitsSet { has_replaced } => Ok(has_replaced),
             CommandOutcome::TooManyPolicies { max } => Err(AdminError::TooManyPatterns { max }),
+            CommandOutcome::ConflictingLimits(()) => Err(AdminError::ConflictingLimits),
             other => Err(unexpected(&other)),
         }
     }

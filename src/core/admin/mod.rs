@@ -45,6 +45,7 @@ use crate::engine::model::grant::ShardId;
 use crate::engine::model::key::ConnectionKey;
 pub use crate::engine::model::pattern::LimitPattern;
 pub use crate::engine::model::rate::Limits;
+use crate::engine::model::rate::MAX_LIMITS;
 pub use crate::engine::model::scope::ScopeName;
 pub use crate::engine::scheduling::shard::{
     ConnectionReport, PauseStatus, ScopeReport, ScopesReport,
@@ -168,6 +169,12 @@ pub enum AdminError {
         /// The maximum number.
         max: usize,
     },
+    /// The new limits do not go together with those that the pattern keeps. Nothing changed.
+    #[error(
+        "with the limits that it keeps, the pattern would have more than {MAX_LIMITS}, or two that \
+         follow the same reading: delete its limits, and then set all that should apply"
+    )]
+    ConflictingLimits,
     /// The maximum number of upstreams is registered.
     #[error("{max} upstreams are already registered, the maximum: delete some first")]
     TooManyUpstreams {

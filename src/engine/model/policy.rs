@@ -1,6 +1,7 @@
 //! A policy: the limits that an operator has set, and which limits of callers they replace.
 
 use crate::model::headroom::Headroom;
+use crate::model::invalid::InvalidInput;
 use crate::model::rate::{Limits, RateLimit};
 
 /// The limits that an operator has set for a pattern.
@@ -32,6 +33,18 @@ impl Policy {
         !self.is_partial
             || self.limits.iter().any(|own| is_alike(own, stated))
             || stated.is_unlimited()
+    }
+
+    /// The policy of a pattern that had `previous`, once this one is set. A partial policy also
+    /// keeps the operator's own limits of other kinds and windows, and what those have replaced.
+    ///
+    /// # Errors
+    /// As [`Limits::new`], if the kept limits do not go together with the new ones.
+    pub(crate) fn set_over(self, previous: Option<&Self>) -> Result<Self, InvalidInput> {
+        let Some(previous) = previous.filter(|_| self.is_partial) else { return Ok(self) };
+        let kept = previous.limits.iter().filter(|limit| !self.replaces(limit));
+        let limits = Limits::new(self.limits.iter().chain(kept).copied())?;
+        Ok(Self { limits, is_partial: previous.is_partial })
     }
 
     /// The limits that a partial policy applies to a request that states `stated`.
@@ -106,6 +119,19 @@ mod tests {
         ] {
             let combined = Policy::partial(limits(set)).combined_with(limits(stated).as_slice());
             assert_eq!(combined, limits(expected), "{set} over {stated}");
+        }
+    }
+
+    #[test]
+    fn a_partial_policy_keeps_what_the_operator_has_set_before() {
+        let partial = |text| Policy::partial(limits(text));
+        let whole = |text| Policy::replacing_all(limits(text));
+        for (previous, set, expected) in [
+            (partial("2/24h 5/1s:headroom"), partial("10/1s"), partial("2/24h 10/1s")),
+            (whole("2/24h"), partial("10/1s"), whole("2/24h 10/1s")),
+            (partial("2/24h"), whole("10/1s"), whole("10/1s")),
+        ] {
+            assert_eq!(set.set_over(Some(&previous)), Ok(expected));
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The call that sets a policy, and tells what it changes.
 
 use crate::admin::{Admin, LimitPattern};
+use crate::engine::accounting::ledger::ListedPolicy;
 use crate::engine::model::policy::Policy;
 use crate::engine::model::warnings;
 use crate::serving::Problem;
@@ -29,5 +30,8 @@ pub(super) async fn set(
     let matched = reach.as_ref().map(|reach| reach.matched);
     let reach = reach.unwrap_or_default();
     let replaced_limits = to_limits(&reach.replaced);
-    Ok(v1::SetLimitsResponse { has_replaced, matched, replaced_limits, warnings })
+    let in_force = reach.policy.iter().flat_map(|ListedPolicy(_, in_force)| &in_force.limits);
+    let kept: Vec<_> = in_force.filter(|limit| !policy.limits.contains(limit)).copied().collect();
+    let kept_limits = to_limits(&kept);
+    Ok(v1::SetLimitsResponse { has_replaced, matched, replaced_limits, warnings, kept_limits })
 }

@@ -334,10 +334,16 @@ impl Problem {
             AdminError::UpstreamExists => {
                 Self::new(ProblemKind::AlreadyExists, "UPSTREAM_EXISTS", error.to_string())
             }
+            AdminError::ConflictingLimits => {
+                Self::new(ProblemKind::Precondition, "CONFLICTING_LIMITS", error.to_string())
+            }
             AdminError::UpgradeNeeded(_) => Self::upgrade_needed(error.to_string()),
             AdminError::Stopped { reason } => Self::stopped(reason, error.to_string()),
             AdminError::NoQuorum { .. } => Self::no_quorum(error),
-            AdminError::NotSaved { .. } => Self::unavailable("NOT_SAVED", error.to_string()),
+            // Not `Unavailable`, because another node would wait for the same save.
+            AdminError::NotSaved { .. } => {
+                Self::new(ProblemKind::Precondition, "NOT_SAVED", error.to_string())
+            }
             _ => Self::unlisted(error.to_string()),
         }
     }

@@ -142,6 +142,7 @@ impl From<&CommandOutcome> for Reply {
             | CommandOutcome::LevelRaised { .. }
             | CommandOutcome::LimitsSet { .. }
             | CommandOutcome::TooManyPolicies { .. }
+            | CommandOutcome::ConflictingLimits(())
             | CommandOutcome::LimitsDeleted { .. }
             | CommandOutcome::UpstreamSet { .. }
             | CommandOutcome::TooManyUpstreams { .. }

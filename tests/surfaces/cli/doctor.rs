@@ -80,6 +80,7 @@ fn a_long_window_needs_a_disk_or_a_checkpoint_that_is_saved() {
     let unsaved =
         nodes[2].start_command(&["limits", "set", "github/acme", "--limit=5000/1h"]).wait();
     assert!(unsaved.stderr.contains("no checkpoint was saved"), "{}", unsaved.stderr);
+    assert!(!unsaved.stderr.contains("no node served"), "{}", unsaved.stderr);
     wait_until("the checkpoint has failed", || !diagnose(&nodes[2]).problems().is_empty());
     let found = diagnose(&nodes[2]);
     assert_eq!(found.problems(), ["checkpointFails"]);

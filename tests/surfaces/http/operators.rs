@@ -257,3 +257,21 @@ async fn an_override_keeps_other_limits_and_headroom_unless_it_replaces_all() {
     assert_eq!([granted(at_niceness(10)).await, granted(at_niceness(0)).await], [8, 2]);
     server.stop().await;
 }
+
+#[tokio::test]
+async fn a_second_override_keeps_the_other_limits_of_its_pattern() {
+    let server = Server::start().await;
+    let set = async |policy: Value| server.put("/v1/limits/test/twice", &policy).await;
+    let of_seconds = |seconds: u32| json!({ "requestCount": 100, "windowSeconds": seconds });
+    assert_eq!(set(json!({ "rateLimit": limit(1) })).await.status, 200);
+    let second = set(json!({ "rateLimit": of_seconds(1) })).await.json();
+    assert_eq!(second["keptLimits"], json!([limit(1)]));
+
+    let seven_more: Vec<_> = (2..9).map(of_seconds).collect();
+    let too_many = set(json!({ "rateLimits": seven_more })).await;
+    assert_eq!(too_many.json()["reason"], "CONFLICTING_LIMITS", "{}", too_many.json());
+
+    assert_eq!(server.post("/v1/try", &hourly("twice", 9)).await.status, 200);
+    assert_eq!(server.post("/v1/try", &hourly("twice", 9)).await.status, 429);
+    server.stop().await;
+}

@@ -75,7 +75,7 @@ pub(super) fn of_wait(left: Duration, nodes: &[v1::Examination]) -> Option<Findi
              while its window is longer than the cluster's age. That ends within {left} s.\
              {probation}"
         ),
-        "If no cluster has used the limits, `turnstile end-wait` ends the wait.",
+        "If no cluster came before, `turnstile end-wait` ends the wait.",
     ))
 }
 

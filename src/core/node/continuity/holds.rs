@@ -24,7 +24,7 @@ pub(super) async fn warn_of_holds(consensus: &Consensus) {
         if is_settled && held_until > warned_until && !left.is_zero() {
             events::warn!(
                 "the cluster is new, and holds calls back for {} s more, because a former one may \
-                 have used their limit; if none has, `turnstile end-wait` ends the wait",
+                 have used their limit; if none came before, `turnstile end-wait` ends the wait",
                 left.as_secs() + 1,
             );
             warned_until = held_until;

@@ -199,6 +199,10 @@ pub struct JsonPolicySet {
     /// Limits that the callers of these have stated, and that no longer apply. A few of each kind.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     replaced_limits: Vec<JsonLimit>,
+    /// Limits that the pattern had before, and that still apply because no new one has their kind
+    /// and window.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    kept_limits: Vec<JsonLimit>,
     /// Sentences for people about what the policy probably does not do as it was meant.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
@@ -208,17 +212,27 @@ impl JsonPolicySet {
     /// A result that says nothing of what the policy reaches.
     #[must_use]
     pub const fn new(has_replaced: bool) -> Self {
-        Self { has_replaced, matched: None, replaced_limits: Vec::new(), warnings: Vec::new() }
+        Self {
+            has_replaced,
+            matched: None,
+            replaced_limits: Vec::new(),
+            kept_limits: Vec::new(),
+            warnings: Vec::new(),
+        }
     }
 }
 
 impl From<&v1::SetLimitsResponse> for JsonPolicySet {
     fn from(set: &v1::SetLimitsResponse) -> Self {
-        let replaced = set.replaced_limits.iter().filter_map(|limit| parse_limit(limit).ok());
+        let to_json = |limits: &[v1::RateLimit]| {
+            let parsed = limits.iter().filter_map(|limit| parse_limit(limit).ok());
+            parsed.map(|limit| JsonLimit::from(&limit)).collect()
+        };
         Self {
             has_replaced: set.has_replaced,
             matched: set.matched,
-            replaced_limits: replaced.map(|limit| JsonLimit::from(&limit)).collect(),
+            replaced_limits: to_json(&set.replaced_limits),
+            kept_limits: to_json(&set.kept_limits),
             warnings: set.warnings.clone(),
         }
     }

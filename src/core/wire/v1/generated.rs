@@ -2350,7 +2350,8 @@ pub struct LimitPolicy {
     pub limits: ::prost::alloc::vec::Vec<RateLimit>,
     /// True if these limits replace all limits that callers state. False if each replaces only the
     /// callers' limits of its kind and window, and keeps their headroom unless it has its own. Default
-    /// in SetLimits: false. In a response or an export, a missing value means true.
+    /// in SetLimits: false, which also keeps the pattern's limits of other kinds and windows. In a
+    /// response or an export, a missing value means true.
     #[prost(bool, optional, tag = "3")]
     pub replace_all: ::core::option::Option<bool>,
 }
@@ -2377,6 +2378,10 @@ pub struct SetLimitsResponse {
     /// Sentences for people about what the policy probably does not do as it was meant.
     #[prost(string, repeated, tag = "4")]
     pub warnings: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Limits that the pattern had before, and that still apply because no new one has their kind and
+    /// window.
+    #[prost(message, repeated, tag = "5")]
+    pub kept_limits: ::prost::alloc::vec::Vec<RateLimit>,
 }
 /// Request of AdminService.GetLimits.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -186,13 +186,8 @@ impl Ledger {
                 CommandOutcome::LevelRaised { level: self.level }
             }
             Command::SetLimits { pattern, limits, is_partial } => {
-                self.disown(&Subject::Limits(pattern.clone()));
                 let policy = Policy { limits: limits.clone(), is_partial: *is_partial };
-                let set = self.policies.set(index, pattern, policy);
-                set.map_or_else(
-                    |max| CommandOutcome::TooManyPolicies { max },
-                    |has_replaced| CommandOutcome::LimitsSet { has_replaced },
-                )
+                self.set_limits(index, pattern, policy)
             }
             Command::DeleteLimits { pattern } => {
                 self.disown(&Subject::Limits(pattern.clone()));

@@ -103,6 +103,15 @@ pub enum CommandOutcome {
         )
     )]
     Saves((LedgerTime, LedgerTime)),
+    /// Nothing changed: the limits do not go together with those that the pattern would keep.
+    #[cfg_attr(
+        feature = "serde",
+        serde(
+            serialize_with = "Since::<20>::variant",
+            deserialize_with = "Since::<20>::deserialize"
+        )
+    )]
+    ConflictingLimits(()),
 }
 
 /// The result of merging the settings of a file or an import.

@@ -342,6 +342,23 @@ fn longest_prefix<'a, V>(entries: &'a PersistentMap<Arc<str>, V>, mut text: &str
 }
 
 impl Ledger {
+    /// Applies [`Command::SetLimits`](super::Command::SetLimits).
+    pub(super) fn set_limits(
+        &mut self,
+        index: LogIndex,
+        pattern: &LimitPattern,
+        policy: Policy,
+    ) -> CommandOutcome {
+        let Ok(policy) = policy.set_over(self.policies.get(pattern)) else {
+            return CommandOutcome::ConflictingLimits(());
+        };
+        self.disown(&Subject::Limits(pattern.clone()));
+        self.policies.set(index, pattern, policy).map_or_else(
+            |max| CommandOutcome::TooManyPolicies { max },
+            |has_replaced| CommandOutcome::LimitsSet { has_replaced },
+        )
+    }
+
     /// Sets the policy of one connection, and how clients share it.
     pub(super) fn set_resource(
         &mut self,

@@ -4,7 +4,10 @@ use std::borrow::Borrow as _;
 use std::collections::BTreeSet;
 
 use super::account::Account;
+use super::policies::ListedPolicy;
 use super::snapshot::LedgerSnapshot;
+#[cfg(feature = "serde")]
+use crate::base::format::Since;
 use crate::model::key::ConnectionKey;
 use crate::model::pattern::LimitPattern;
 use crate::model::rate::RateLimit;
@@ -22,6 +25,9 @@ pub struct Reach {
     /// Limits that callers have stated for the matches, and that no longer apply. Only a few of
     /// each kind are listed.
     pub replaced: Vec<RateLimit>,
+    /// The pattern's own policy.
+    #[cfg_attr(feature = "serde", serde(with = "Since::<20>"))]
+    pub policy: Option<ListedPolicy>,
 }
 
 fn is_same_kind(one: &RateLimit, other: &RateLimit) -> bool {
@@ -58,6 +64,8 @@ impl LedgerSnapshot {
         } else if let Some(account) = self.accounts.get(pattern.borrow()) {
             visit(pattern.borrow(), account);
         }
-        Reach { matched, replaced: replaced.into_iter().collect() }
+        let policy = self.head.policies.get(pattern);
+        let policy = policy.map(|policy| ListedPolicy(pattern.clone(), policy.clone()));
+        Reach { matched, replaced: replaced.into_iter().collect(), policy }
     }
 }

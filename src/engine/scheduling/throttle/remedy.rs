@@ -34,7 +34,7 @@ impl Cause {
                     .to_owned()
             }
             (CauseKind::ColdStart, ..) => {
-                format!("if no cluster has used the limit, `turnstile end-wait{at}` ends the wait")
+                format!("if no cluster came before, `turnstile end-wait{at}` ends the wait")
             }
             (CauseKind::Pause, ..) => format!("`turnstile resume {subject}{at}` ends the pause"),
             (CauseKind::SilentCaller, ..) => {

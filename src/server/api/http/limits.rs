@@ -48,9 +48,9 @@ pub(super) const ROUTES: &[Route] = &[
     route! {
         /// Set the limits of one connection, or of all connections with a common name prefix.
         ///
-        /// Each limit replaces the callers' limits of the same kind and window, at all nodes.
-        /// Waiting requests keep their position, and earlier grants still count. With `scope`, they
-        /// are the limits of each matching scope within these connections.
+        /// Each limit replaces only the limits of the same kind and window, of the callers and of
+        /// this pattern. Waiting requests keep their position, and earlier grants still count. With
+        /// `scope`, they are the limits of each matching scope within these connections.
         put "/v1/limits/*/*", Operator, set;
         id: "setLimits", tag: "limits",
         parameters: {
