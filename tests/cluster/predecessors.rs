@@ -60,6 +60,8 @@ async fn without_a_checkpoint_a_daily_limit_waits_until_an_operator_ends_the_wai
         let waiting = scope.spawn(|| waiting.output().unwrap());
         wait_until("the node warns", || nodes[0].log().contains("`turnstile end-wait` ends"));
         assert!(nodes[0].log().contains("holds calls back for 86"), "{}", nodes[0].log());
+        let refusal = String::from_utf8(run(&nodes[2], "try mail/other --limit 5/1d").stdout);
+        assert!(refusal.as_ref().unwrap().contains("has no room"), "{refusal:?}");
         assert!(succeeds(&nodes[0], "end-wait"));
         waiting.join().unwrap()
     });
