@@ -198,6 +198,28 @@ impl<L: TimeLine> Bucket<L> {
         self.add(now, now, amount.into(), 0);
     }
 
+    /// Adds units that can't be refunded, until at least `fill` units count at `now`.
+    ///
+    /// They go before the charges with a default guard. Behind those, they would not leak until the
+    /// guards have ended, and a smaller bucket would inherit them in full.
+    pub(super) fn fill_to(&mut self, now: Moment<L>, fill: u64) {
+        let used = self.used(now);
+        let guarded = self.unconfirmed.as_deref_mut().filter(|charges| charges.is_guarded());
+        let Some(guarded) = guarded else {
+            let lacking = fill.saturating_sub(used);
+            return self.charge_nonrefundable(now, lacking.try_into().unwrap_or(u32::MAX));
+        };
+        // More than the capacity would only repeat the guards, which these charges keep.
+        let fill = fill.min(self.rate.capacity());
+        if used < fill {
+            self.charged_at = self.charged_at.max(now);
+            let from = self.charged_at + self.guard;
+            let added = guarded.fill_before(self.rate, self.charged_at, from, fill);
+            self.recent.record(now, added, 0);
+            self.recompute_level(self.charged_at);
+        }
+    }
+
     fn add(&mut self, now: Moment<L>, from: Moment<L>, amount: u64, refundable: u64) {
         if amount == 0 {
             return;

@@ -119,8 +119,9 @@ impl LimitEntry {
         if self.may_be_full_at().is_some() {
             let fill = (time.as_nanos() * u128::from(self.count()))
                 .div_ceil(self.limit.period().as_nanos());
-            let lacking = fill.saturating_sub(self.state.used(now).into());
-            self.state.charge_overage(now, lacking.try_into().unwrap_or(u32::MAX));
+            if let LimitState::Bucket(bucket) = &mut self.state {
+                bucket.fill_to(now, fill.try_into().unwrap_or(u64::MAX));
+            }
         }
     }
 

@@ -144,6 +144,22 @@ impl<L: TimeLine> UnconfirmedCharges<L> {
         }
     }
 
+    /// Raises the level before these charges, so that at least `fill` units count at `now` together
+    /// with them. Returns the added units, which count from `from` on.
+    pub(super) fn fill_before(
+        &mut self,
+        rate: RefillRate,
+        now: Moment<L>,
+        from: Moment<L>,
+        fill: u64,
+    ) -> u64 {
+        // Behind even one new unit, the charges that have leaked already count again.
+        let counted = self.before.charged_since(rate, now).saturating_add(self.total());
+        let added = fill.saturating_sub(counted).max(1);
+        self.before.charge(rate, now, from, added);
+        added
+    }
+
     /// Refunds `amount` of a charge.
     pub(super) fn refund(&mut self, rate: RefillRate, stamp: Moment<L>, amount: u64) {
         match self.position(stamp).and_then(|index| self.charges.get_mut(index)) {

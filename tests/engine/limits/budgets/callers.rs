@@ -27,6 +27,7 @@ pub(super) struct Callers {
     pub(super) acquires: Vec<Acquire<Caller>>,
     pub(super) grants: BTreeMap<usize, Grant>,
     pub(super) refusals: Vec<Refusal>,
+    pub(super) reports_starts: bool,
 }
 
 pub(super) fn limits(text: &str) -> Result<Limits, InvalidInput> {
@@ -58,6 +59,7 @@ impl Callers {
             acquires: Default::default(),
             grants: Default::default(),
             refusals: Default::default(),
+            reports_starts: true,
         }
     }
 
@@ -76,7 +78,9 @@ impl Callers {
         let end = self.owner.now + span;
         while !self.owner.answers.is_empty() || self.owner.step(end) {
             for (number, answer) in std::mem::take(&mut self.owner.answers) {
-                answer.iter().for_each(|grant| self.owner.start(grant));
+                if let (Ok(grant), true) = (&answer, self.reports_starts) {
+                    self.owner.start(grant);
+                }
                 self.grants.extend(answer.clone().ok().map(|grant| (number, grant)));
                 self.refusals.extend(answer.err());
             }

@@ -178,6 +178,34 @@ fn a_cost_above_the_count_is_told_when_up_to_has_capacity_for_it() {
     assert_eq!(callers.ask(1), 4);
 }
 
+/// Callers of a bucket that has grown while it was full. No call is reported, so each may arrive
+/// half of the window late.
+fn with_grown_bucket() -> Callers {
+    let mut callers = Callers::new("1000/1m:token_bucket:follow:leave=0%:up-to=2000");
+    callers.reports_starts = false;
+    for (number, reading) in [left(1, 2), left(1_998, 2_000)].into_iter().enumerate() {
+        assert_eq!(callers.ask(1), number + 1);
+        callers.answer(number, reading);
+    }
+    callers
+}
+
+#[test]
+fn a_full_bucket_that_grows_refills_while_its_calls_are_in_transit() {
+    let mut callers = with_grown_bucket();
+    assert_eq!([callers.ask(100), callers.wait(4 * SECOND)], [2, 102]);
+}
+
+#[test]
+fn a_bucket_that_grows_and_shrinks_again_sends_a_probe_after_its_guard() {
+    let mut callers = with_grown_bucket();
+    assert_eq!([callers.ask(1), callers.wait(SECOND)], [2, 3]);
+    let permit = (&callers.acquires[2], &callers.grants[&2]);
+    callers.owner.observe(permit, vec![left(0, 2)], 5 * SECOND);
+    callers.ask(1);
+    assert!(callers.wait(40 * SECOND) > 3);
+}
+
 /// One token of GitHub has shown two counters in turn, and a reset that wobbles.
 #[test]
 fn alternating_counters_and_resets_stop_nothing_while_both_have_room() {

@@ -25,6 +25,19 @@ pub struct Stop {
     circumstances: (usize, usize, u64),
 }
 
+/// A lowered bucket does not know how much of its `up_to` is left. So its probe waits for a refill,
+/// which begins only when the guard of the last call has ended.
+fn wait_for_up_to(cause: &Cause) -> Duration {
+    let Some(limit) = cause.limit else { return Duration::ZERO };
+    let has_up_to = limit.follow().is_some_and(|follow| follow.up_to.is_some());
+    let is_lowered = cause.count_in_force.is_some_and(|count| count < limit.request_count());
+    if has_up_to && is_lowered && limit.algorithm().is_bucket() {
+        limit.delayed_guard()
+    } else {
+        Duration::ZERO
+    }
+}
+
 impl World {
     pub(super) fn watch_stops(&mut self) {
         let connection = self.scenario.connections.iter().position(has_long_window).unwrap();
@@ -46,7 +59,8 @@ impl World {
         let lasts =
             (self.now - stop.since.0).min(nanos(new.since.1.saturating_since(stop.since.1)));
         let kept_for = if self.scenario.has_jobs { KEPT_FOR } else { Duration::ZERO };
-        if lasts > nanos(SHORT_PAUSE + TOLERANCE + kept_for) && node.proposer.is_idle() {
+        let allowed = SHORT_PAUSE + TOLERANCE + kept_for + wait_for_up_to(&cause);
+        if lasts > nanos(allowed) && node.proposer.is_idle() {
             let key = &history.connection.key;
             let since = stop.since.0;
             let what = format!("{key}: stopped from {since} to {} ns: {cause}", self.now);
