@@ -4,11 +4,12 @@
 use std::collections::BTreeSet;
 
 use rand::RngExt as _;
+use turnstile_engine::model::rate::RateLimit;
 
 use crate::sim::call::CallOutcome;
 use crate::sim::clock::{MILLISECOND, Moment, SECOND};
 use crate::sim::log::Log;
-use crate::sim::scenario::Severity;
+use crate::sim::scenario::{Connection, Severity};
 use crate::sim::world::{Event, World};
 
 /// A change of the set of nodes.
@@ -24,6 +25,11 @@ pub enum ChurnEvent {
     Exit(usize, u64),
 }
 
+fn limits_concurrency(connection: &Connection) -> bool {
+    let mut limits = connection.accounts().flat_map(|account| account.limits.iter().flatten());
+    limits.any(RateLimit::is_concurrent)
+}
+
 impl World {
     /// Draws the changes of this run and their times. Enough nodes join that some become observers.
     pub fn schedule_churn(&mut self) {
@@ -36,6 +42,17 @@ impl World {
         }
         if self.scenario.severity == Severity::Rough {
             self.churn_between(5 * SECOND, 18 * SECOND, ChurnEvent::Lose);
+        } else if self.scenario.connections.iter().any(limits_concurrency) {
+            self.schedule_rollout();
+        }
+    }
+
+    /// Replaces one node after the other. A connection rarely moves just when it has an unused
+    /// place, and only runs without failures can show that such a place is wasted.
+    fn schedule_rollout(&mut self) {
+        for at in (6..18).step_by(2).map(|second| second * SECOND) {
+            self.churn_between(at - SECOND, at, ChurnEvent::Join);
+            self.churn_between(at, at + SECOND, ChurnEvent::Drain);
         }
     }
 
