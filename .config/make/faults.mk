@@ -100,6 +100,7 @@ test-mutants-long: toolchain ## Plant bugs, one after the other, and see whether
 	@$(TEST_OPTIMISED) --features planted-faults --test engine every_planted_fault_is_found -- --nocapture
 	@$(TEST_OPTIMISED) --features planted-faults --test engine every_planted_fault_of_budgets -- --nocapture
 	@$(TEST_OPTIMISED) --features planted-faults --test engine every_planted_fault_of_guards -- --nocapture
+	@$(TEST_OPTIMISED) --features planted-faults --test engine every_planted_fault_of_stated_limits -- --nocapture
 	@cargo test -q --locked --package turnstile-engine --features serde,planted-faults --lib planted_faults_are_found -- --ignored --nocapture
 	@TURNSTILE_BIN= cargo test -q $(CARGO_FLAGS),planted-faults --test cluster planted_faults_are_found -- --ignored --nocapture
 

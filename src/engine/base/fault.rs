@@ -84,6 +84,22 @@ pub enum Fault {
     LostLeadForgotten,
     /// After a second crash, the loss of the first one does not count any more.
     EarlierLossForgotten,
+    /// The cold-start wait ends after a minute, however long the windows are.
+    ColdStartWaitCapped,
+    /// A cluster whose nodes all answer each other renews its mandate with old records from DNS.
+    OldRecordsRenew,
+    /// A remainder is believed although it may lack the most recent calls.
+    LagIgnored,
+    /// A partial policy also replaces the callers' limits of other kinds and windows.
+    PartialPolicyReplacesAll,
+    /// A partial policy drops the headroom of the limits that it replaces.
+    PartialPolicyDropsHeadroom,
+    /// A partial policy drops the limits that the operator has set for its pattern before.
+    EarlierPolicyDropped,
+    /// The limit that was declared last is merged into the next lower count, however low that is.
+    LatestLimitMerged,
+    /// A call that states no count of limited tokens is granted, and counts as one token.
+    UnstatedTokensGranted,
 }
 
 impl Fault {
@@ -91,8 +107,17 @@ impl Fault {
     pub const OF_GUARDS: [Self; 3] =
         [Self::UnseenCallUnguarded, Self::BucketUnguarded, Self::ShortestWindowDecides];
 
+    /// The faults that change which limits apply to a call.
+    pub const OF_STATED_LIMITS: [Self; 5] = [
+        Self::PartialPolicyReplacesAll,
+        Self::PartialPolicyDropsHeadroom,
+        Self::EarlierPolicyDropped,
+        Self::LatestLimitMerged,
+        Self::UnstatedTokensGranted,
+    ];
+
     /// All other faults.
-    pub const ALL: [Self; 35] = [
+    pub const ALL: [Self; 38] = [
         Self::GrantBeforeCommit,
         Self::IncarnationIgnored,
         Self::FailedOwnerRefunded,
@@ -128,6 +153,9 @@ impl Fault {
         Self::AnnouncementNotSaved,
         Self::LostLeadForgotten,
         Self::EarlierLossForgotten,
+        Self::ColdStartWaitCapped,
+        Self::OldRecordsRenew,
+        Self::LagIgnored,
     ];
 
     /// Whether this fault is planted.

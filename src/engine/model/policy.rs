@@ -1,5 +1,6 @@
 //! A policy: the limits that an operator has set, and which limits of callers they replace.
 
+use crate::base::fault::Fault;
 use crate::model::headroom::Headroom;
 use crate::model::invalid::InvalidInput;
 use crate::model::rate::{Limits, RateLimit};
@@ -41,6 +42,7 @@ impl Policy {
     /// # Errors
     /// As [`Limits::new`], if the kept limits do not go together with the new ones.
     pub(crate) fn set_over(self, previous: Option<&Self>) -> Result<Self, InvalidInput> {
+        let previous = previous.filter(|_| !Fault::EarlierPolicyDropped.is_planted());
         let Some(previous) = previous.filter(|_| self.is_partial) else { return Ok(self) };
         let kept = previous.limits.iter().filter(|limit| !self.replaces(limit));
         let limits = Limits::new(self.limits.iter().chain(kept).copied())?;
@@ -74,7 +76,7 @@ fn is_alike(one: &RateLimit, other: &RateLimit) -> bool {
 
 /// An operator's limit with the headroom of the limits that it replaces, unless it has its own.
 fn with_headroom_of(own: &RateLimit, stated: &[RateLimit]) -> RateLimit {
-    if own.headroom().is_some() {
+    if own.headroom().is_some() || Fault::PartialPolicyDropsHeadroom.is_planted() {
         return *own;
     }
     let replaced = stated.iter().filter(|limit| limit.headroom().is_some() && is_alike(own, limit));

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use crate::base::fault::Fault;
 use crate::model::cost::{Cost, UnstatedTokens};
 use crate::model::label::Label;
 use crate::model::rate::{Limits, Niceness, RateLimit};
@@ -67,7 +68,9 @@ impl Need {
     /// Whether `limit` cannot count the request, or never has capacity for the request.
     #[inline]
     pub(crate) fn is_refused_by(self, limit: &RateLimit) -> bool {
-        self.unstated.contains(limit.dimension()) || limit.is_exceeded_for(self.cost, self.niceness)
+        let is_uncounted =
+            self.unstated.contains(limit.dimension()) && !Fault::UnstatedTokensGranted.is_planted();
+        is_uncounted || limit.is_exceeded_for(self.cost, self.niceness)
     }
 }
 

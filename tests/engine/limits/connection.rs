@@ -1,13 +1,16 @@
 //! Throttle and ledger together: the platform sees no limit exceeded, requests keep their order,
 //! every call gets one answer, and no state is left.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use proptest::prelude::*;
+use proptest::test_runner::TestCaseResult;
 use turnstile_engine::accounting::ledger::Command;
 use turnstile_engine::base::time::Timestamp;
 use turnstile_engine::model::algorithm::Algorithm;
-use turnstile_engine::model::cost::{Cost, Dimension};
+use turnstile_engine::model::cost::{Cost, Dimension, TokenEstimate};
+use turnstile_engine::model::grant::RequestId;
 use turnstile_engine::model::rate::{Limits, RateLimit};
 use turnstile_engine::model::terms::Terms;
 use turnstile_engine::scheduling::throttle::{Acquire, Patience};
@@ -21,7 +24,9 @@ enum Input {
     /// If `halved`, the caller states limits with half the counts.
     Acquire {
         niceness: u32,
+        /// What the platform counts.
         cost: Cost,
+        has_estimate: bool,
         patience: Option<(Kind, u64)>,
         retryable: bool,
         halved: bool,
@@ -89,13 +94,14 @@ fn inputs() -> impl Strategy<Value = Vec<(u64, Input)>> {
     let acquire = (
         0..4_u32,
         cost,
+        prop::bool::weighted(0.9),
         prop::option::weighted(0.4, (kind, 0..3_000_u64)),
         any::<bool>(),
         prop::bool::weighted(0.1),
     );
     let input = prop_oneof![
-        14 => acquire.prop_map(|(niceness, cost, patience, retryable, halved)| {
-            Input::Acquire { niceness, cost, patience, retryable, halved }
+        14 => acquire.prop_map(|(niceness, cost, has_estimate, patience, retryable, halved)| {
+            Input::Acquire { niceness, cost, has_estimate, patience, retryable, halved }
         }),
         2 => (0..6_usize).prop_map(Input::Retry),
         2 => (0..6_usize).prop_map(Input::Cancel),
@@ -194,9 +200,12 @@ fn inversion(grants: &[GrantRecord]) -> Option<(GrantRecord, GrantRecord)> {
     })
 }
 
-fn feed(world: &mut World, limits: &Limits, input: Input) {
+/// What the platform counts for each request.
+type Costs = BTreeMap<RequestId, Cost>;
+
+fn feed(world: &mut World, costs: &mut Costs, limits: &Limits, input: Input) {
     match input {
-        Input::Acquire { niceness, cost, patience, retryable, halved } => {
+        Input::Acquire { niceness, cost, has_estimate, patience, retryable, halved } => {
             let patience = match patience {
                 None => Patience::Endless,
                 Some((Kind::Deadline, after)) => Patience::Deadline(world.now + ms(after)),
@@ -205,7 +214,13 @@ fn feed(world: &mut World, limits: &Limits, input: Input) {
             };
             let limits = if halved { &halves(limits) } else { limits };
             let acquire = world.simple_acquire(niceness, cost, limits, patience);
-            world.acquire(Acquire { terms: Terms { retryable, ..acquire.terms }, ..acquire });
+            costs.insert(acquire.request, cost);
+            let mut terms = Terms { retryable, ..acquire.terms };
+            if !has_estimate {
+                terms.cost = TokenEstimate::default().cost(cost.units);
+                terms.unstated = TokenEstimate::default().unstated();
+            }
+            world.acquire(Acquire { terms, ..acquire });
         }
         Input::Retry(back) => world.retry(back),
         Input::Cancel(back) => world.cancel(back),
@@ -228,54 +243,64 @@ proptest! {
         fates in fates(),
         deliveries in deliveries(),
     ) {
-        let mut world = World::new(&limits);
-        world.fates.extend(fates);
-        world.deliveries.extend(deliveries);
-        for (gap, input) in inputs {
-            world.run_until(world.now + ms(gap));
-            feed(&mut world, &limits, input);
-        }
-        // First without the disconnected workers, then with them.
-        world.run_to_end();
-        world.reconnect_all();
-        world.run_to_end();
-
-        for limit in &limits {
-            let overfull =
-                if limit.algorithm().is_bucket() { overfull_span } else { overfull_window };
-            prop_assert_eq!(
-                overfull(&world.starts, limit),
-                None,
-                "{:?}: {:?}",
-                limit,
-                &world.starts
-            );
-        }
-        prop_assert!(inversion(&world.grants).is_none(), "{:?}", inversion(&world.grants));
-        prop_assert!(
-            world.reply_counts.iter().all(|count| *count == 1),
-            "answers {:?}",
-            &world.reply_counts
-        );
-        let started = world.starts.iter().fold(Cost::ZERO, |sum, start| sum + start.cost);
-        prop_assert_eq!(
-            world.charged,
-            started + world.returned,
-            "charged slots are used or returned"
-        );
-        let longest = limits.iter().map(|limit| limit.window()).max().unwrap();
-        let is_counted =
-            |start: &Start| limits.iter().any(|limit| start.cost.along(limit.dimension()) > 0);
-        for (at, start) in world.starts.iter().enumerate().filter(|(_, start)| is_counted(start)) {
-            let again = world.starts[..at].iter().find(|other| other.request == start.request);
-            let is_once = again.is_none_or(|first| first.reached_at + longest <= start.reached_at);
-            prop_assert!(is_once, "{:?} started twice: {:?}", start, again);
-        }
-
-        // There are no more wakes, so no state may be left.
-        prop_assert!(world.is_idle());
-        world.now = world.now + Duration::from_secs(60);
-        world.apply(Command::Tick);
-        prop_assert_eq!(world.ledger.tracked(), 0);
+        check_run((limits, inputs, fates, deliveries))?;
     }
+}
+
+/// Whether the property fails for one of a fixed series of cases.
+#[cfg(feature = "planted-faults")]
+pub(super) fn finds_fault() -> bool {
+    use proptest::strategy::ValueTree as _;
+
+    let runner = &mut proptest::test_runner::TestRunner::deterministic();
+    let runs = (limits(), inputs(), fates(), deliveries());
+    (0..CONNECTION_CASES).any(|_| check_run(runs.new_tree(runner).unwrap().current()).is_err())
+}
+
+/// The limits, the inputs after so many milliseconds each, and what happens on the way.
+type Run = (Limits, Vec<(u64, Input)>, Vec<Fate>, Vec<Delivery>);
+
+fn check_run((limits, inputs, fates, deliveries): Run) -> TestCaseResult {
+    let mut world = World::new(&limits);
+    let mut costs = Costs::new();
+    world.fates.extend(fates);
+    world.deliveries.extend(deliveries);
+    for (gap, input) in inputs {
+        world.run_until(world.now + ms(gap));
+        feed(&mut world, &mut costs, &limits, input);
+    }
+    // First without the disconnected workers, then with them.
+    world.run_to_end();
+    world.reconnect_all();
+    world.run_to_end();
+
+    let counted = |start: &Start| Start { cost: costs[&start.request], ..*start };
+    let calls: Vec<Start> = world.starts.iter().map(counted).collect();
+    for limit in &limits {
+        let overfull = if limit.algorithm().is_bucket() { overfull_span } else { overfull_window };
+        prop_assert_eq!(overfull(&calls, limit), None, "{:?}: {:?}", limit, &calls);
+    }
+    prop_assert!(inversion(&world.grants).is_none(), "{:?}", inversion(&world.grants));
+    prop_assert!(
+        world.reply_counts.iter().all(|count| *count == 1),
+        "answers {:?}",
+        &world.reply_counts
+    );
+    let started = world.starts.iter().fold(Cost::ZERO, |sum, start| sum + start.cost);
+    prop_assert_eq!(world.charged, started + world.returned, "charged slots are used or returned");
+    let longest = limits.iter().map(|limit| limit.window()).max().unwrap();
+    let is_counted =
+        |start: &Start| limits.iter().any(|limit| start.cost.along(limit.dimension()) > 0);
+    for (at, start) in world.starts.iter().enumerate().filter(|(_, start)| is_counted(start)) {
+        let again = world.starts[..at].iter().find(|other| other.request == start.request);
+        let is_once = again.is_none_or(|first| first.reached_at + longest <= start.reached_at);
+        prop_assert!(is_once, "{:?} started twice: {:?}", start, again);
+    }
+
+    // There are no more wakes, so no state may be left.
+    prop_assert!(world.is_idle());
+    world.now = world.now + Duration::from_secs(60);
+    world.apply(Command::Tick);
+    prop_assert_eq!(world.ledger.tracked(), 0);
+    Ok(())
 }

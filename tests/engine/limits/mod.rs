@@ -13,6 +13,7 @@ mod fate;
 mod ledger;
 mod ledger_oracle;
 mod long_windows;
+mod merges;
 mod moves;
 mod progress;
 mod queue;
@@ -57,4 +58,23 @@ fn the_case_counts_add_up_to_the_total() {
 /// the number for every property.
 fn cases(cases: u32) -> Config {
     Config::with_cases(short_or_long(cases / 4, cases))
+}
+
+/// `make test-mutants-long` runs it, alone in its process.
+#[test]
+#[cfg(feature = "planted-faults")]
+fn every_planted_fault_of_stated_limits_is_found() {
+    use turnstile_engine::base::fault::Fault;
+
+    let oracles = [progress::finds_fault, merges::finds_fault, connection::finds_fault];
+    assert!(!oracles.iter().any(|finds_fault| finds_fault()), "an oracle fails without a fault");
+    for fault in Fault::OF_STATED_LIMITS {
+        fault.plant();
+        let is_found = match fault {
+            Fault::LatestLimitMerged => merges::finds_fault(),
+            Fault::UnstatedTokensGranted => connection::finds_fault(),
+            _ => progress::finds_fault(),
+        };
+        assert!(is_found, "{fault:?} is not found");
+    }
 }

@@ -145,10 +145,14 @@ fn no_seed_breaks_a_promise() {
 /// A fault must be found within this many seeds.
 const SEEDS_PER_FAULT: u64 = 3_000;
 
+fn failing_runs(rule: QuorumRule) -> impl Iterator<Item = Report> {
+    let batches = (1..=SEEDS_PER_FAULT).step_by(4).map(move |first| run_all(first, 4, rule));
+    batches.flatten().filter(|report| report.violation.is_some())
+}
+
 /// Runs seeds until one violates an invariant, and prints the result.
 fn find_fault(planted: &str, rule: QuorumRule) -> Option<Report> {
-    let batches = (1..=SEEDS_PER_FAULT).step_by(4).map(|first| run_all(first, 4, rule));
-    let found = silently(|| batches.flatten().find(|report| report.violation.is_some()));
+    let found = silently(|| failing_runs(rule).next());
     let Some(Report { seed, violation: Some((name, what)), .. }) = &found else {
         println!("{planted:<26} NOT FOUND in {SEEDS_PER_FAULT} seeds");
         return None;
@@ -166,10 +170,11 @@ fn every_planted_fault_is_found() {
     let plant = |fault: Fault| {
         fault.plant();
         match fault {
-            Fault::OldGenerationGrants | Fault::LeaseTakenBlindly => {
+            Fault::OldGenerationGrants | Fault::OldRecordsRenew | Fault::LeaseTakenBlindly => {
                 healing::finds_fault(&format!("{fault:?}"))
             }
-            Fault::LeadUnbounded
+            Fault::ColdStartWaitCapped
+            | Fault::LeadUnbounded
             | Fault::AnnouncementNotSaved
             | Fault::LostLeadForgotten
             | Fault::EarlierLossForgotten => crashes::finds_fault(&format!("{fault:?}")),
@@ -187,6 +192,7 @@ fn every_planted_fault_is_found() {
         Fault::LaterCallsForgotten,
         Fault::OvertakingIgnored,
         Fault::NoProbe,
+        Fault::LagIgnored,
     ];
     let is_here =
         |fault: &Fault| !elsewhere.contains(fault) && format!("{fault:?}").contains(&wanted);
@@ -198,11 +204,15 @@ fn every_planted_fault_is_found() {
 #[test]
 fn wrong_quorum_rules_are_found_and_explained() {
     find_fault("NextVotersOnly", QuorumRule::NextVotersOnly).unwrap();
-    let found = find_fault("LearnersVote", QuorumRule::LearnersVote).unwrap();
-    let smaller = silently(|| shrink(&found, QuorumRule::LearnersVote));
+    // A failure that needs a rare race may vanish in every smaller run.
+    let shrunk = |found: Report| {
+        let smaller = shrink(&found, QuorumRule::LearnersVote);
+        (smaller.size.calls < found.size.calls).then_some(smaller)
+    };
+    let smaller = silently(|| failing_runs(QuorumRule::LearnersVote).take(3).find_map(shrunk));
+    let smaller = smaller.expect("one of the first failures has a run with fewer calls");
     tell(&smaller);
     assert!(smaller.violation.is_some() && !smaller.story.is_empty());
-    assert!(smaller.size.calls < found.size.calls, "{} is not smaller", smaller.size);
 }
 
 #[test]

@@ -1,7 +1,8 @@
 //! An operator that sets and deletes limits of connections and scopes while faults happen.
 //!
 //! The limits it sets are never looser than those that callers state. Invariants can therefore
-//! check against the callers' limits alone. Most of them follow if the callers' do.
+//! check against the callers' limits alone. Most of them follow if the callers' do. A partial
+//! policy has the limits of one window, so the callers' other limits must still hold.
 
 use std::num::NonZeroU32;
 
@@ -36,9 +37,10 @@ impl World {
             // Goes on after the last one: an earlier command may still be on its way.
             if let Some(command) = command {
                 self.tell(None, || match &command {
-                    Command::SetLimits { pattern, limits, .. } => {
+                    Command::SetLimits { pattern, limits, is_partial } => {
                         let limits: Vec<_> = limits.iter().map(RateLimit::to_string).collect();
-                        format!("an operator limits {pattern} to {}", limits.join(" and "))
+                        let how = if *is_partial { "also" } else { "only" };
+                        format!("an operator limits {pattern} {how} to {}", limits.join(" and "))
                     }
                     _ => "an operator deletes the limits of a connection".to_owned(),
                 });
@@ -76,8 +78,14 @@ impl World {
             let follow = limit.follow().filter(|_| self.random.random_ratio(3, 4));
             follow.map_or(halved(limit), |follow| halved(limit).following(follow).unwrap())
         });
-        let limits = Limits::new(limits).unwrap();
-        Command::SetLimits { pattern, limits, is_partial: false }
+        let mut limits: Vec<RateLimit> = limits.collect();
+        // The invariant of the count in force takes a policy for all limits of its account.
+        let is_partial = !self.scenario.is_following && self.random.random();
+        if is_partial {
+            let one = limits[self.random.random_range(0..limits.len())];
+            limits.retain(|limit| limit.window() == one.window());
+        }
+        Command::SetLimits { pattern, limits: Limits::new(limits).unwrap(), is_partial }
     }
 
     /// A command that deletes one of the limits that are still set.

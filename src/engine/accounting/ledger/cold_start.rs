@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use super::Level;
 use crate::accounting::limiter::{Limiter, Loss, Losses, MAX_REMAINING, SHORT_WINDOW};
+use crate::base::fault::Fault;
 #[cfg(feature = "serde")]
 use crate::base::format::Since;
 use crate::base::time::LedgerTime;
@@ -65,7 +66,9 @@ impl ColdStart {
     }
 
     fn unknown_until(self, limiter: &Limiter) -> LedgerTime {
-        limiter.outlasts_loss_at(self.since).min(self.ends_at())
+        let is_capped = Fault::ColdStartWaitCapped.is_planted();
+        let ends_at = if is_capped { self.since + Duration::from_mins(1) } else { self.ends_at() };
+        limiter.outlasts_loss_at(self.since).min(ends_at)
     }
 
     /// The most that may be charged beside the losses, by dimension.

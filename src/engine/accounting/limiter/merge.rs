@@ -4,6 +4,7 @@
 //! A low count is prolonged only if no two closer counts can be merged instead.
 
 use super::{LimitEntry, Limiter};
+use crate::base::fault::Fault;
 use crate::model::rate::{Limits, RateLimit};
 
 /// A limit that ends, and the stricter limit that applies in its place.
@@ -45,7 +46,7 @@ impl Limiter {
         let merges = others
             .flat_map(|looser| entries.iter().map(move |stricter| Merge { looser, stricter }))
             .filter(|merge| merge.stricter.limit.is_stricter_than(&merge.looser.limit));
-        let merge = if self.merges_closest {
+        let merge = if self.merges_closest && !Fault::LatestLimitMerged.is_planted() {
             merges.max_by_key(|merge| (merge.is_free(), merge.closeness(), merge.limits()))
         } else {
             merges

@@ -9,6 +9,7 @@
 use std::borrow::Cow;
 
 use super::{LimitEntry, Limiter};
+use crate::base::fault::Fault;
 use crate::base::time::LedgerTime;
 use crate::model::policy::Policy;
 use crate::model::rate::{Limits, MAX_LIMITS, RateLimit};
@@ -37,8 +38,10 @@ impl LimitEntry {
 impl Limiter {
     /// Whether the limits of callers apply beside the policy. Clients lease shares of the policy's
     /// limits, and their calls could not be counted against any other limit.
-    const fn combines_with(&self, policy: &Policy) -> bool {
-        policy.is_partial && self.reservation.is_none()
+    fn combines_with(&self, policy: &Policy) -> bool {
+        policy.is_partial
+            && self.reservation.is_none()
+            && !Fault::PartialPolicyReplacesAll.is_planted()
     }
 
     /// The limits that a request is charged under if it states `stated`.

@@ -4,6 +4,7 @@
 //! pause cannot extend a mandate.
 
 use super::{MARGIN, PING_VALIDITY, PeerView, Predecessor, RECORDS_VALIDITY, lease_tracker};
+use crate::base::fault::Fault;
 use crate::base::time::Timestamp;
 
 /// The two rules for renewing a mandate. Each returns an expiry, which may be in the past.
@@ -49,6 +50,7 @@ impl<A: Ord> Renewal<'_, A> {
         let until = oldest? + PING_VALIDITY;
         // DNS cannot tell new nodes whether this node has ended, so they only wait for a time.
         let from_dns = view.records.filter(|records| records.pod_view.is_none());
+        let from_dns = from_dns.filter(|_| !Fault::OldRecordsRenew.is_planted());
         Some(from_dns.map_or(until, |records| until.min(records.asked_at + RECORDS_VALIDITY)))
     }
 

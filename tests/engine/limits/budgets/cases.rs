@@ -323,7 +323,7 @@ fn free_calls_exceed_the_count_but_not_up_to_nor_a_lagging_remainder() {
 }
 
 #[test]
-fn a_remainder_that_lags_admits_no_call_beyond_the_size() {
+pub(super) fn a_remainder_that_lags_admits_no_call_beyond_the_size() {
     for (stated, has_reset) in [(40, true), (40, false), (10, true), (10, false)] {
         for calls_per_second in [1, 2, 10, 50] {
             let mut callers = Callers::new(&format!("{stated}/1h:follow:leave=0%"));

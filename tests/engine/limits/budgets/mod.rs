@@ -96,11 +96,19 @@ fn every_planted_fault_of_budgets_is_found() {
     let sound = small_plan.run(1);
     assert!(sound.reaches(800), "{sound:?}");
 
-    // A backlog reaches its targets even with this fault.
-    Fault::StaleReadingUsed.plant();
-    let case = cases::a_reading_counts_only_for_a_grant_of_this_owner_that_is_newer_than_the_last;
-    let result = crate::support::seeds::silently(|| std::panic::catch_unwind(case));
-    assert!(result.is_err(), "StaleReadingUsed is not found");
+    // A backlog reaches its targets even with a stale reading, and its platform never lags.
+    let cases: [(Fault, fn()); 2] = [
+        (
+            Fault::StaleReadingUsed,
+            cases::a_reading_counts_only_for_a_grant_of_this_owner_that_is_newer_than_the_last,
+        ),
+        (Fault::LagIgnored, cases::a_remainder_that_lags_admits_no_call_beyond_the_size),
+    ];
+    for (fault, case) in cases {
+        fault.plant();
+        let result = crate::support::seeds::silently(|| std::panic::catch_unwind(case));
+        assert!(result.is_err(), "{fault:?} is not found");
+    }
 
     for (fault, scenario, used) in [
         (Fault::LaterCallsForgotten, SLOW, 900),

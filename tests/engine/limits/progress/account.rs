@@ -46,6 +46,8 @@ struct Charge {
 pub(super) struct Account {
     /// Those of the callers, or of an operator.
     pub(super) limits: Vec<RateLimit>,
+    /// Whether an operator has replaced all limits of callers.
+    pub(super) ignores_callers: bool,
     pub(super) paused_until: LedgerTime,
     charges: Vec<Charge>,
     /// The end of the lease of each request that has a place.
@@ -60,6 +62,15 @@ pub(super) struct Account {
 
 fn source_of(limit: &RateLimit) -> Option<Source> {
     limit.follow()?.source
+}
+
+/// Whether two limits have the same kind and window. All quotas here have the same period.
+pub(super) fn is_alike(one: &RateLimit, other: &RateLimit) -> bool {
+    let kind = |limit: &RateLimit| {
+        let window = (!limit.is_concurrent()).then(|| limit.window());
+        (limit.dimension(), limit.calendar().is_some(), window)
+    };
+    kind(one) == kind(other)
 }
 
 fn amount(limit: RateLimit, cost: Cost) -> u64 {
@@ -98,6 +109,16 @@ impl Account {
         let budgets =
             limits.iter().filter_map(source_of).map(|source| (source, Budget::default())).collect();
         Self { limits, buckets, budgets, ..Self::default() }
+    }
+
+    /// A partial policy replaces only the limit of the same kind and window, whether callers or an
+    /// operator have set that. The headroom of callers stays, unless callers are ignored.
+    pub(super) fn set_partially(&mut self, limit: RateLimit) {
+        match self.limits.iter_mut().find(|other| is_alike(&limit, other)) {
+            Some(other) if self.ignores_callers => *other = limit,
+            Some(other) => *other = limit.with_headroom(other.headroom()).unwrap(),
+            None => self.limits.push(limit),
+        }
     }
 
     pub(super) fn rules(&self) -> impl Iterator<Item = Rule> {
@@ -376,6 +397,7 @@ impl Account {
     /// Forgets everything but the pause. All holds lapse.
     pub(super) fn reset(&mut self) {
         let holds = self.holds.keys().map(|request| (*request, LedgerTime::ZERO)).collect();
-        *self = Self { paused_until: self.paused_until, holds, ..Self::new(self.limits.clone()) };
+        let Self { ignores_callers, paused_until, .. } = *self;
+        *self = Self { ignores_callers, paused_until, holds, ..Self::new(self.limits.clone()) };
     }
 }

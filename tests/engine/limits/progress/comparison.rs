@@ -17,6 +17,9 @@
 //!
 //! With following limits, they also leave out the refunds of `may_give_back`, the readings of a
 //! bucket beside concurrency slots, and whether an idle account sends a second opening probe.
+//!
+//! A partial policy replaces no bucket, because the specification does not say what a new limit
+//! inherits from one. Reserves are at most 1, so none shrinks under an operator's count.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -24,16 +27,17 @@ use std::time::Duration;
 use turnstile_engine::accounting::ledger::{Adjustment, Command};
 use turnstile_engine::base::time::{LedgerTime, Timestamp};
 use turnstile_engine::model::cost::Cost;
+use turnstile_engine::model::headroom::Headroom;
 use turnstile_engine::model::rate::{Niceness, RateLimit};
 use turnstile_engine::model::reading::{Identity, Reading};
 
-use super::account::{Account, Rule};
+use super::account::{Account, Rule, is_alike};
 use super::budget::refill;
 use super::engine::{Answer, Engine, Event, Kind};
 use super::features::Features;
 use super::script::{
     Ask, CONNECTION, HIGHEST_COST, SHORTEST_WINDOW, Script, Step, TICK, Told, Wait, ticks,
-    with_room,
+    unstated_limit, with_room,
 };
 use super::specification::{Request, Scheduler};
 
@@ -132,6 +136,18 @@ impl<'a> Comparison<'a> {
                 let limits =
                     room.map(|room| stated.iter().map(|limit| with_room(*limit, room)).collect());
                 (!stated.is_empty()).then_some(Event::Limit(account, limits))
+            }
+            Step::PartialLimit(account, position, room) => {
+                let stated = &self.script.limits[account];
+                let is_single = |limit: &&RateLimit| {
+                    !limit.algorithm().is_bucket()
+                        && stated.iter().filter(|other| is_alike(limit, other)).count() == 1
+                };
+                let own = |limit: &RateLimit| {
+                    with_room(*limit, room).with_headroom(Headroom::NONE).unwrap()
+                };
+                let limit = stated.get(position).filter(is_single).map_or_else(unstated_limit, own);
+                (!stated.is_empty()).then_some(Event::PartialLimit(account, limit))
             }
             Step::Report(choice, told, max_pause) => permit(choice).and_then(|number| {
                 let age = now.saturating_since(self.engine.grants[&number].charge.stamp);
@@ -415,7 +431,9 @@ impl<'a> Comparison<'a> {
             Event::Limit(account, ref limits) => {
                 accounts[account].limits =
                     limits.clone().unwrap_or(self.script.limits[account].clone());
+                accounts[account].ignores_callers = limits.is_some();
             }
+            Event::PartialLimit(account, limit) => accounts[account].set_partially(limit),
         }
         if let Event::Unused(number) | Event::GiveBack(number) | Event::EndHold(number) = *event {
             self.permits.retain(|(other, _)| *other != number);

@@ -51,6 +51,7 @@ pub(super) enum Event {
     Renew(usize),
     Adjust(usize, Adjustment),
     Limit(usize, Option<Vec<RateLimit>>),
+    PartialLimit(usize, RateLimit),
     /// With its `max_pause`.
     Report(usize, Vec<Reading>, Duration),
 }
@@ -150,6 +151,7 @@ impl Engine {
                 self.owner.adjust(vec![(self.key_of(account), adjustment)]);
             }
             Event::Limit(account, ref limits) => self.set_limits(account, limits.as_deref()),
+            Event::PartialLimit(account, limit) => self.set_partial_limit(account, limit),
             Event::Report(number, ref readings, max_pause) => {
                 let permit = (&self.acquires[&number], &self.grants[&number]);
                 self.owner.observe(permit, readings.clone(), max_pause);
@@ -298,12 +300,20 @@ impl Engine {
         self.owner.adjust_hold(&self.acquires[&number], &self.grants[&number], adjustment);
     }
 
-    fn set_limits(&mut self, account: usize, limits: Option<&[RateLimit]>) {
+    fn pattern_of(&self, account: usize) -> LimitPattern {
         let key = self.key_of(account);
         let whole = LimitPattern::new(key.platform(), key.connection()).unwrap();
-        let pattern =
-            key.scope_name().map_or_else(|| whole.clone(), |name| whole.with_scope(&name));
-        let limits = limits.map(|limits| match key.scope() {
+        key.scope_name().map_or_else(|| whole.clone(), |name| whole.with_scope(&name))
+    }
+
+    fn set_partial_limit(&mut self, account: usize, limit: RateLimit) {
+        let pattern = self.pattern_of(account);
+        self.owner.operate(Command::SetLimits { pattern, limits: limit.into(), is_partial: true });
+    }
+
+    fn set_limits(&mut self, account: usize, limits: Option<&[RateLimit]>) {
+        let pattern = self.pattern_of(account);
+        let limits = limits.map(|limits| match self.key_of(account).scope() {
             Some(_) => Limits::new(limits.iter().copied()).unwrap(),
             None => self.with_places(limits),
         });

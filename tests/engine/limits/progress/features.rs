@@ -8,7 +8,7 @@ use super::account::Account;
 use super::engine::{Answer, Event, Kind};
 use super::script::{Ask, CONNECTION, Wait};
 
-const NAMES: [&str; 20] = [
+const NAMES: [&str; 21] = [
     "windows",
     "buckets",
     "quotas",
@@ -28,6 +28,7 @@ const NAMES: [&str; 20] = [
     "pauses",
     "resets",
     "changed limits",
+    "partial policies",
     "budgets",
 ];
 
@@ -55,6 +56,7 @@ impl Features {
             Event::Adjust(_, Adjustment::Pause | Adjustment::Penalize(_)) => Some("pauses"),
             Event::Adjust(_, Adjustment::Reset(())) => Some("resets"),
             Event::Limit(_, Some(_)) => Some("changed limits"),
+            Event::PartialLimit(..) => Some("partial policies"),
             Event::Report(_, readings, _) if !readings.is_empty() => Some("budgets"),
             _ => None,
         });

@@ -29,9 +29,11 @@ use crate::support::seeds::{env_number, on_all_cores, silently};
 /// Estimates may differ by this much, because stamps and starts are rounded.
 const TOLERANCE: Duration = Duration::from_micros(200);
 
+const SHORT_SEEDS: u64 = 600;
+
 /// Runs a check on the scenario of each seed. Shrinks and prints the first one that fails.
 fn check_all<T: Send>(check: impl Fn(&Script) -> T + Sync) -> Vec<T> {
-    check_seeds(600, check)
+    check_seeds(SHORT_SEEDS, check)
 }
 
 /// Like [`check_all`], with `short` seeds in the short test.
@@ -39,15 +41,16 @@ fn check_seeds<T: Send>(short: u64, check: impl Fn(&Script) -> T + Sync) -> Vec<
     let count = env_number("TURNSTILE_TEST_SEEDS").unwrap_or(short);
     let first = env_number("TURNSTILE_TEST_FIRST").unwrap_or(1);
     let attempt = |script: &Script| catch_unwind(AssertUnwindSafe(|| check(script))).ok();
-    let results =
-        silently(|| on_all_cores(first..first + count, |seed| attempt(&Script::of(seed))));
+    let results = silently(|| {
+        on_all_cores(first..first + count, |seed| attempt(&Script::with_partial_policies(seed)))
+    });
     let failed: Vec<_> = (first..)
         .zip(&results)
         .filter(|result| result.1.is_none())
         .map(|result| result.0)
         .collect();
     if let Some(&seed) = failed.first() {
-        let mut script = Script::of(seed);
+        let mut script = Script::with_partial_policies(seed);
         for index in (0..script.steps.len()).rev().cycle().take(3 * script.steps.len()) {
             let mut smaller = script.clone();
             smaller.steps.extract_if(index.min(script.steps.len()).., |_| true).next();
@@ -76,6 +79,13 @@ fn the_engine_grants_what_the_specification_grants() {
     let (count, pair) = rarest_pair(&scenarios);
     println!("{} scenarios agree. The rarest pair, {pair:?}, is in {count}", scenarios.len());
     assert!(count >= scenarios.len() / 50, "only {count} scenarios have {pair:?}");
+}
+
+/// Whether the engine and the specification differ in one of the scenarios of the short test.
+#[cfg(feature = "planted-faults")]
+pub(super) fn finds_fault() -> bool {
+    let play = |seed| drop(Comparison::play(&exact(&Script::with_partial_policies(seed)), 0));
+    silently(|| (1..=SHORT_SEEDS).any(|seed| catch_unwind(|| play(seed)).is_err()))
 }
 
 /// The remainder has capacity for a call that costs more than the count, but `up_to` has not.
@@ -174,7 +184,7 @@ fn check_following_itself(script: &Script) {
     if !script.is_following() && !script.has_paced_quota() {
         let mut plain = exact(script).without_scopes();
         // The platform keeps its limits.
-        plain.steps.retain(|step| !matches!(step, Step::Limit(..)));
+        plain.steps.retain(|step| !matches!(step, Step::Limit(..) | Step::PartialLimit(..)));
         check_neutral(&plain, &[Neutral::FollowingItself]);
     }
 }

@@ -84,6 +84,9 @@ pub(super) enum Step {
     /// An operator sets the limits of an account with so much more room than the least, or deletes
     /// them.
     Limit(usize, Option<u32>),
+    /// An operator sets a partial policy: the limit at this position with so much more room than
+    /// the least, or else a limit that no caller states.
+    PartialLimit(usize, usize, u32),
     /// The response to a call, with its `max_pause`.
     Report(usize, Option<Told>, Duration),
 }
@@ -118,6 +121,11 @@ pub(super) fn with_room(limit: RateLimit, room: u32) -> RateLimit {
         follow.up_to = follow.up_to.map(|most| most.max(count));
         other.following(follow).unwrap()
     })
+}
+
+/// A limit that no caller states, and that is never reached.
+pub(super) fn unstated_limit() -> RateLimit {
+    without_margins(RateLimit::new(1_000, ticks(SHORTEST_WINDOW - 1)).unwrap())
 }
 
 /// A source that no other limit of the scenario has.
@@ -166,6 +174,20 @@ impl Script {
         let script = Self::with_fixed_counts(seed);
         let random = &mut StdRng::seed_from_u64(!seed);
         if random.random_ratio(1, 2) { script.following(random) } else { script }
+    }
+
+    /// Like [`Script::of`], but most of the operator's policies are partial.
+    pub(super) fn with_partial_policies(seed: u64) -> Self {
+        let mut script = Self::of(seed);
+        let random = &mut StdRng::seed_from_u64(seed.rotate_left(32));
+        for step in &mut script.steps {
+            if let Step::Limit(account, Some(room)) = *step
+                && random.random_ratio(2, 3)
+            {
+                *step = Step::PartialLimit(account, random.random_range(0..3) % 2, room);
+            }
+        }
+        script
     }
 
     /// Lets most limits follow their platform, and adds responses.
@@ -300,7 +322,8 @@ impl Script {
                 Step::Pause(account, _)
                 | Step::Resume(account)
                 | Step::Reset(account)
-                | Step::Limit(account, _) => {
+                | Step::Limit(account, _)
+                | Step::PartialLimit(account, ..) => {
                     *account = CONNECTION;
                 }
                 _ => {}

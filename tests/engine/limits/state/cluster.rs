@@ -107,10 +107,10 @@ impl Cluster {
                 return Some(self.call(target, &choices.get(limits), cost));
             }
             Step::Wait(_) => Command::Tick,
-            Step::SetPolicy { target, is_prefix, limits } => Command::SetLimits {
+            Step::SetPolicy { target, is_prefix, limits, is_partial } => Command::SetLimits {
                 pattern: pattern(target, is_prefix),
                 limits: choices.get(limits).issued_by(None),
-                is_partial: false,
+                is_partial,
             },
             Step::DeletePolicy { target, is_prefix } => {
                 Command::DeleteLimits { pattern: pattern(target, is_prefix) }

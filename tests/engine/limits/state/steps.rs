@@ -35,7 +35,7 @@ pub(super) struct Target {
 pub(super) enum Step {
     Call { target: Target, limits: usize, cost: u64 },
     Wait(Duration),
-    SetPolicy { target: Target, is_prefix: bool, limits: usize },
+    SetPolicy { target: Target, is_prefix: bool, limits: usize, is_partial: bool },
     DeletePolicy { target: Target, is_prefix: bool },
     Pause(Target, Option<Duration>),
     Resume(Target),
@@ -120,8 +120,13 @@ pub(super) fn call() -> impl Strategy<Value = Step> {
 }
 
 pub(super) fn step() -> impl Strategy<Value = Step> {
-    let set = (target(), any::<bool>(), 0..2_usize)
-        .prop_map(|(target, is_prefix, limits)| Step::SetPolicy { target, is_prefix, limits });
+    let set = (target(), any::<bool>(), 0..2_usize, any::<bool>());
+    let set = set.prop_map(|(target, is_prefix, limits, is_partial)| Step::SetPolicy {
+        target,
+        is_prefix,
+        limits,
+        is_partial,
+    });
     let delete = (target(), any::<bool>())
         .prop_map(|(target, is_prefix)| Step::DeletePolicy { target, is_prefix });
     let pause = (target(), prop::option::weighted(0.8, span().prop_map(|span| span + GUARD)));

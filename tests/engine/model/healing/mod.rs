@@ -250,6 +250,14 @@ fn a_restart_that_forgets_a_lapse_lets_a_replaced_cluster_grant_again() {
     assert_violates(NO_RETURN, Variant::LapseNotStored, 0, events);
 }
 
+/// Only a restart makes C forget that it must wait for the end of A and B.
+#[test]
+fn voters_without_healing_grant_beside_the_successor_of_a_voter_with_healing() {
+    let events: &[Event] = &[&[Cut("AB"), Start("DE")], &[Crash("C"), Restart("C")]];
+    explore("a voter restarts while two are cut off", 0, events, &[SUCCESSOR_GRANTS]);
+    refute_by_any_way(with_dns(Variant::MixAllowed, 0, events));
+}
+
 #[test]
 fn exception_an_operator_starts_the_data_of_a_cluster_that_was_replaced_while_it_was_down() {
     let events: &[Event] = &[

@@ -222,7 +222,15 @@ impl Fleet {
         self.leader(node) == Some(node)
     }
 
+    pub fn heals(&self, node: usize) -> bool {
+        self.variant != Variant::MixAllowed || !Pods::named("AB").has(node)
+    }
+
     pub fn holds_mandate(&self, node: usize, variant: Variant) -> bool {
+        // A node without healing needs no mandate, and grants whenever it leads.
+        if !self.heals(node) {
+            return self.leads(node);
+        }
         let mandate = &self.run(node).mandate;
         let checks = variant != Variant::ExpiryUnchecked;
         (if checks { mandate.state_at(self.now()) } else { mandate.state() }) == MandateState::Held

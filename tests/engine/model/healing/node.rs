@@ -138,7 +138,7 @@ impl Fleet {
             healing: run.mandate.status_at(
                 self.now(),
                 HealingStatus {
-                    heals: true,
+                    heals: self.heals(node),
                     delay: self.delay,
                     gathers: run.mandate.gathers(),
                     log: pod

@@ -45,6 +45,8 @@ pub enum Variant {
     LapseNotStored,
     /// Every node claims that the holder of the Lease knows it.
     StrangersAreMissed,
+    /// A and B have healing off, and the other nodes do not refuse that mix.
+    MixAllowed,
     /// An empty cluster grants as soon as it has a mandate.
     NoProbation,
     /// Pings and lookups count from the arrival of their answers.

@@ -27,6 +27,8 @@ pub enum Fault {
     Bridge,
     /// A machine is cut off, and its pods are replaced while they run.
     Eviction,
+    /// All machines are cut off, also from DNS, and their pods are replaced on a new machine.
+    Isolation,
     DnsOutage,
     Pause,
     /// All disks or CPUs are too slow for an election.
@@ -45,7 +47,7 @@ pub enum Fault {
 }
 
 impl Fault {
-    pub const ALL: [Self; 15] = [
+    pub const ALL: [Self; 16] = [
         Self::KillPods,
         Self::KillVoters,
         Self::KillMachine,
@@ -55,6 +57,7 @@ impl Fault {
         Self::OneWayPartition,
         Self::Bridge,
         Self::Eviction,
+        Self::Isolation,
         Self::DnsOutage,
         Self::Pause,
         Self::SlowVoters,
@@ -74,6 +77,8 @@ pub enum Change {
     Create {
         avoids: Option<usize>,
     },
+    /// Creates a pod on this machine.
+    CreateOn(usize),
     Delete(usize),
     /// Replaces the pods that have the former source, one after the other.
     Migrate {
@@ -90,6 +95,9 @@ impl Fleet {
         let grave = [Fault::KillMachine, Fault::Eviction, Fault::Partition];
         let grave = *grave.choose(&mut self.random).unwrap();
         let fault = if self.random.random_ratio(1, 4) { grave } else { any };
+        // Kubernetes replaces no pod that it cannot reach, unless an operator deletes it by force.
+        let can_isolate = !self.api.is_used() && self.machines < MACHINES && !self.rejects;
+        let fault = if fault == Fault::Isolation && !can_isolate { Fault::Eviction } else { fault };
         // An address that is not listed and refuses connections is assumed to have no node.
         let fault = if self.rejects && fault == Fault::Eviction { Fault::Partition } else { fault };
         self.coverage.count(Event::Fault(fault));
@@ -105,7 +113,7 @@ impl Fleet {
         let pods = match fault {
             Fault::KillMachine | Fault::Eviction => self.wanted(|pod| pod.machine == machine),
             Fault::KillVoters => self.some(self.voters(), 2),
-            Fault::ReplaceAll => self.wanted(|_| true),
+            Fault::ReplaceAll | Fault::Isolation => self.wanted(|_| true),
             Fault::ScaleDown => self.surplus(),
             Fault::KillPods | Fault::RestartWithData | Fault::RestartWithoutData | Fault::Pause => {
                 let count = self.random.random_range(1..=self.size);
@@ -128,12 +136,14 @@ impl Fleet {
                 self.cut_until[other][machine] = until;
             }
             Fault::Eviction => self.cut_off([machine].into_iter().collect(), true, until),
+            Fault::Isolation => self.isolate(until),
             Fault::DnsOutage => self.stop_dns(until),
             Fault::SlowVoters => self.stall_elections(until),
             Fault::ScaleUp => self.scale_up(),
             _ => {}
         }
-        let is_listed_on = self.random.random();
+        // New pods cannot replace a cluster while as many old pods are listed.
+        let is_listed_on = self.random.random() && fault != Fault::Isolation;
         for address in pods.iter() {
             self.strike(fault, address, until, is_listed_on);
         }
@@ -148,7 +158,7 @@ impl Fleet {
                 self.delete_pod(address);
                 self.planned.push((soon, Change::Create { avoids: None }));
             }
-            Fault::KillMachine | Fault::Eviction => {
+            Fault::KillMachine | Fault::Eviction | Fault::Isolation => {
                 let pod = &mut self.pods[address];
                 pod.is_wanted = false;
                 pod.starts_at = None;
@@ -158,7 +168,11 @@ impl Fleet {
                     pod.node = None;
                     pod.refuses = false;
                 }
-                self.planned.push((soon, Change::Create { avoids: Some(machine) }));
+                let replacement = match fault {
+                    Fault::Isolation => Change::CreateOn(self.machines - 1),
+                    _ => Change::Create { avoids: Some(machine) },
+                };
+                self.planned.push((soon, replacement));
                 self.planned.push((until, Change::Delete(address)));
             }
             Fault::RestartWithData | Fault::RestartWithoutData => {
@@ -247,6 +261,7 @@ impl Fleet {
         for (_, change) in due {
             match change {
                 Change::Create { avoids } => drop(self.create_pod(avoids)),
+                Change::CreateOn(machine) => drop(self.create_pod_on(machine)),
                 Change::Delete(address) => self.delete_pod(address),
                 Change::Migrate { pace } => self.migrate(pace),
             }
@@ -263,12 +278,16 @@ impl Fleet {
         }
     }
 
-    /// A pod is listed before its process starts. It may get the address of a deleted one.
     pub fn create_pod(&mut self, avoids: Option<usize>) -> usize {
         let mut machine = self.random.random_range(0..self.machines);
         if Some(machine) == avoids {
             machine = (machine + 1) % self.machines;
         }
+        self.create_pod_on(machine)
+    }
+
+    /// A pod is listed before its process starts. It may get the address of a deleted one.
+    fn create_pod_on(&mut self, machine: usize) -> usize {
         let is_free = |pod: &Pod| {
             let is_gone = !self.api.is_used() || pod.object.phase == Phase::Gone;
             is_gone && pod.node.is_none() && pod.listed_until <= self.now
@@ -353,6 +372,17 @@ impl Fleet {
             if loses_dns {
                 self.names.down_until[inside] = until;
             }
+        }
+    }
+
+    /// Adds a machine, and cuts all others off from it and from the name server.
+    fn isolate(&mut self, until: Moment) {
+        let new = self.machines;
+        self.machines += 1;
+        for old in 0..new {
+            self.cut_until[old][new] = until;
+            self.cut_until[new][old] = until;
+            self.names.down_until[old] = until;
         }
     }
 

@@ -110,6 +110,7 @@ impl Revision<'_> {
     /// What the reading may lack of our calls up to the read call, although they are not free.
     fn uncertain(&self) -> i64 {
         let ReadCall { overtaken, recent, .. } = self.call;
+        let recent = if Fault::LagIgnored.is_planted() { 0 } else { recent };
         if self.is_prompt() || self.is_unreliable() { overtaken } else { overtaken.max(recent) }
     }
 
