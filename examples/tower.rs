@@ -9,7 +9,7 @@ use turnstile::adaptors::ThrottleLayer;
 use turnstile::{Connection, Node, NodeConfig, RateLimit};
 
 #[tokio::main]
-async fn main() -> Result<(), Box<dyn std::error::Error>> {
+async fn main() -> Result<(), tower::BoxError> {
     let node = Node::start(NodeConfig::in_memory()).await?;
     let limit = RateLimit::new(2, Duration::from_secs(1))?;
     let began = Instant::now();

@@ -131,9 +131,7 @@ pub fn with_serde_layout_0_1<T>(work: impl FnOnce() -> T) -> T {
 #[cfg(any(feature = "tower", feature = "reqwest-middleware"))]
 pub mod adaptors {
     #[cfg(feature = "tower")]
-    pub use turnstile_core::adaptors::{
-        BoxingErrors, Estimator, Observer, ThrottleLayer, Throttled, ThrottledError,
-    };
+    pub use turnstile_core::adaptors::{Estimator, Observer, ThrottleLayer, Throttled};
     #[cfg(feature = "reqwest-middleware")]
     pub use turnstile_core::adaptors::{ThrottleMiddleware, take_permit};
 }

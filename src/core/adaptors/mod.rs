@@ -11,6 +11,4 @@ mod tower;
 #[cfg(feature = "reqwest-middleware")]
 pub use self::reqwest_middleware::{ThrottleMiddleware, take_permit};
 #[cfg(feature = "tower")]
-pub use self::tower::{
-    BoxingErrors, Estimator, Observer, ThrottleLayer, Throttled, ThrottledError,
-};
+pub use self::tower::{Estimator, Observer, ThrottleLayer, Throttled};

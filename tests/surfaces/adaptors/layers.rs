@@ -27,7 +27,7 @@ fn five_per_second((niceness, _): &Request) -> Option<Connection> {
 async fn errors_of_a_stack_with_a_timeout_pass_a_question_mark_unchanged() {
     let node = TestNode::start().await.unwrap();
     let stack = ServiceBuilder::new()
-        .layer(ThrottleLayer::new(node.throttler(), five_per_second).boxing_errors())
+        .layer(ThrottleLayer::new(node.throttler(), five_per_second))
         .timeout(10 * SECOND)
         .service_fn(async |(_, seconds): Request| {
             sleep(SECOND * seconds).await;

@@ -14,7 +14,7 @@ use axum::Router;
 use axum::routing::get;
 use reqwest_middleware::{ClientBuilder, Error};
 use tower::{ServiceBuilder, ServiceExt as _, service_fn};
-use turnstile::adaptors::{ThrottleLayer, ThrottleMiddleware, ThrottledError};
+use turnstile::adaptors::{ThrottleLayer, ThrottleMiddleware};
 use turnstile::{AcquireError, Connection, Node, NodeConfig, RateLimit, Scope};
 
 use crate::support::TryPatiently;
@@ -55,11 +55,8 @@ async fn a_tower_service_delays_only_throttled_requests() {
         "a request without a connection does not wait"
     );
     node.shutdown().await;
-    let refused = service.oneshot(1).await;
-    assert!(
-        matches!(refused, Err(ThrottledError::NotGranted(AcquireError::Stopped { .. }))),
-        "{refused:?}"
-    );
+    let refused = service.oneshot(1).await.unwrap_err();
+    assert!(matches!(refused.downcast_ref(), Some(AcquireError::Stopped { .. })), "{refused}");
 }
 
 #[tokio::test]

@@ -127,34 +127,49 @@ async fn a_refusal_pauses_only_the_first_scope_unless_it_concerns_more() {
 }
 
 #[tokio::test]
-async fn a_timeout_ends_the_wait_and_nothing_is_sent() {
+async fn a_dropped_request_leaves_the_queue_and_is_not_sent() {
     let node = Node::start(NodeConfig::in_memory()).await.unwrap();
     let platform = Platform::start().await;
-    let hourly = connection("timeout", 1, HOUR);
+    let hourly = connection("dropped", 1, HOUR);
     let url = format!("{}/200", platform.url);
     let held = node.throttler().acquire(&hourly).await.unwrap();
     let client = client(&node, hourly, |middleware| middleware);
-    let late = client.post(&url).timeout(Duration::from_millis(100)).send().await.unwrap_err();
-    assert!(matches!(cause(late), AcquireError::DeadlineExceeded { .. }));
+    tokio::time::timeout(Duration::from_millis(100), client.post(&url).send()).await.unwrap_err();
     held.give_back();
     client.get(&url).send().await.unwrap();
     assert_eq!(platform.seen(), ["GET - "]);
 }
 
 #[tokio::test]
-async fn a_timeout_that_ends_the_wait_can_be_a_timeout_of_reqwest() {
+async fn no_wait_counts_against_the_timeout_of_a_request() {
     let node = Node::start(NodeConfig::in_memory()).await.unwrap();
     let platform = Platform::start().await;
-    let hourly = connection("timeout", 1, HOUR);
-    let url = format!("{}/200", platform.url);
-    let held = node.throttler().acquire(&hourly).await.unwrap();
-    let client = client(&node, hourly, Middleware::with_reqwest_timeouts);
-    let late = client.post(&url).timeout(Duration::from_millis(100)).send().await.unwrap_err();
-    assert!(late.is_timeout() && !late.is_connect(), "{late:?}");
-    assert_eq!(late.url().unwrap().as_str(), url);
-    held.give_back();
-    client.get(&url).send().await.unwrap();
-    assert_eq!(platform.seen(), ["GET - "]);
+    let paused = connection("timeout", 100, HOUR);
+    node.throttler().penalize(&paused, Duration::from_secs(4)).await.unwrap();
+    let client = client(&node, paused, |middleware| middleware.with_redirects(1));
+    let request = client.post(format!("{}/307//location=/200", platform.url));
+    assert_eq!(request.timeout(Duration::from_secs(3)).send().await.unwrap().status(), 200);
+}
+
+#[tokio::test]
+async fn the_platform_and_the_program_get_the_same_as_without_the_middleware() {
+    let node = Node::start(NodeConfig::in_memory()).await.unwrap();
+    let plain = ClientBuilder::new(reqwest::Client::builder().no_proxy().build().unwrap()).build();
+    let throttled =
+        client(&node, connection("same", 100, HOUR), |middleware| middleware.with_redirects(10));
+    let outcome = async |client: &ClientWithMiddleware, path: &str| {
+        let [platform, other] = [Platform::start().await, Platform::start().await];
+        let url = format!("{}{}", platform.url, path.replace("OTHER", &other.url));
+        let response = client.post(url).bearer_auth("key").body("data").send().await.unwrap();
+        (response.status(), response.text().await.unwrap(), platform.seen(), other.seen())
+    };
+    let redirects = [301, 302, 303, 307, 308].into_iter().flat_map(|status| {
+        ["", "OTHER"].map(|origin| format!("/{status}//location={origin}/200/end"))
+    });
+    let others = ["/200/long", "/401/no/www-authenticate=Basic", "/403/long", "/302/nowhere"];
+    for path in redirects.chain(others.map(str::to_owned)) {
+        assert!(outcome(&throttled, &path).await == outcome(&plain, &path).await, "{path}");
+    }
 }
 
 #[tokio::test]

@@ -243,15 +243,13 @@ async fn connect_tells_a_refusal_from_an_unreachable_cluster() {
 #[cfg(feature = "tower")]
 #[tokio::test]
 async fn a_throttled_service_is_not_called_after_a_refusal() {
-    use turnstile::adaptors::{ThrottleLayer, ThrottledError};
+    use turnstile::adaptors::ThrottleLayer;
 
     let node = ScriptedNode::start(Script::Status(Code::Unimplemented)).await;
     let layer = ThrottleLayer::new(throttler(&[node.address]), |(): &()| Some(connection()));
     let service = layer.layer(service_fn(async |()| Err::<(), _>("it was called")));
-    let called = soon(service.oneshot(())).await;
-    let is_refused =
-        matches!(called, Err(ThrottledError::NotGranted(AcquireError::Refused { .. })));
-    assert!(is_refused, "{called:?}");
+    let error = soon(service.oneshot(())).await.unwrap_err();
+    assert!(matches!(error.downcast_ref(), Some(AcquireError::Refused { .. })), "{error}");
 }
 
 /// An answer to a heartbeat, which is an answer to a registration, too.

@@ -3,7 +3,6 @@
 mod held;
 mod peek;
 mod redirect;
-mod timeout;
 
 use std::fmt;
 use std::pin::pin;
@@ -39,8 +38,8 @@ type TokensOf = fn(&Request) -> (u32, u32);
 /// follows itself, so a request fails if its response comes from another throttled URL. For the
 /// same reason, add this middleware after one that changes the host or the path.
 ///
-/// The timeout of a request includes its wait. That of a client is not visible to a middleware, and
-/// begins after the wait. See also [`ThrottleMiddleware::with_reqwest_timeouts`].
+/// The timeout of a request or of its client begins after the wait. Only
+/// [`ThrottleMiddleware::with_max_wait`] or dropping the future ends a wait.
 pub struct ThrottleMiddleware<C> {
     throttler: Throttler,
     connection_of: C,
@@ -48,7 +47,12 @@ pub struct ThrottleMiddleware<C> {
     max_pause: Duration,
     max_redirects: usize,
     tokens_of: Option<TokensOf>,
-    has_reqwest_timeouts: bool,
+}
+
+/// A response, and for how long its request has waited for a slot.
+struct Sent {
+    response: Response,
+    waited: Duration,
 }
 
 /// The permit of a request whose tokens were estimated, among the extensions of its response.
@@ -75,7 +79,6 @@ where
             max_pause: DEFAULT_MAX_PAUSE,
             max_redirects: 0,
             tokens_of: None,
-            has_reqwest_timeouts: false,
         }
     }
 
@@ -112,65 +115,43 @@ where
         self
     }
 
-    /// Makes a timeout that ends a wait look like any other timeout of reqwest: it is an
-    /// [`Error::Reqwest`] whose `is_timeout()` is true, so retry policies treat it as transient. By
-    /// default, it is an [`Error::Middleware`] with [`AcquireError::DeadlineExceeded`].
-    #[must_use]
-    pub const fn with_reqwest_timeouts(mut self) -> Self {
-        self.has_reqwest_timeouts = true;
-        self
-    }
-
-    /// The error for a request that has got no slot.
-    fn error_of(&self, error: AcquireError, request: &Request) -> Error {
-        match (&error, self.has_reqwest_timeouts) {
-            (AcquireError::DeadlineExceeded { .. }, true) => timeout::error(error, request.url()),
-            (AcquireError::DeadlineExceeded { .. }, false) => {
-                timeout::warn_once();
-                Error::middleware(error)
-            }
-            _ => Error::middleware(error),
-        }
-    }
-
     /// Sends one request, and fails if the client has made a further, throttled call for it.
     async fn send(
         &self,
         request: Request,
         extensions: &mut Extensions,
         next: Next<'_>,
-    ) -> Result<Response, Error> {
+    ) -> Result<Sent, Error> {
         let original = redirect::Original::of(&request);
-        let response = self.send_in_turn(request, extensions, next).await?;
-        let Some(mut followed) = original.followed_by_client(&response) else {
-            return Ok(response);
-        };
-        let Some(connection) = (self.connection_of)(&followed) else { return Ok(response) };
+        let sent = self.send_in_turn(request, extensions, next).await?;
+        let Some(followed) = original.followed_by_client(&sent.response) else { return Ok(sent) };
+        let Some(connection) = (self.connection_of)(&followed) else { return Ok(sent) };
         // The response may have a concurrency slot of the same connection.
-        drop(response);
+        drop(sent);
         // The platform has counted the call, so later calls must wait for it if that is possible.
-        drop(self.acquire(&connection, &mut followed).await);
+        drop(self.acquire(&connection, &followed).await);
         Err(Error::middleware(redirect::Unthrottled::to(followed.url())))
     }
 
     /// Sends one request in its turn.
     async fn send_in_turn(
         &self,
-        mut request: Request,
+        request: Request,
         extensions: &mut Extensions,
         next: Next<'_>,
-    ) -> Result<Response, Error> {
+    ) -> Result<Sent, Error> {
         let Some(connection) = (self.connection_of)(&request) else {
-            return next.run(request, extensions).await;
+            let response = next.run(request, extensions).await?;
+            return Ok(Sent { response, waited: Duration::ZERO });
         };
-        let acquired = self.acquire(&connection, &mut request).await;
-        let mut permit = acquired.map_err(|error| self.error_of(error, &request))?;
+        let clock = self.throttler.clock();
+        let began_at = clock.now();
+        let mut permit = self.acquire(&connection, &request).await.map_err(Error::middleware)?;
+        let waited = clock.now().saturating_since(began_at);
         let response = permit
             .run_held(&connection, pin!(next.run(request, extensions)), Result::is_ok)
             .await
             .map_err(Error::middleware)??;
-        let remedy = "sign requests in a middleware that is added after ThrottleMiddleware";
-        refusal::warn_if_expired(response.status().as_u16(), permit.waited(), remedy);
         if permit.wants_readings() {
             let head = Observation::of_response(response.status().as_u16(), response.headers());
             permit.observe(head.with_max_pause(self.max_pause));
@@ -184,7 +165,7 @@ where
         if let Some(hold) = hold {
             response = held::until_last_byte(response, hold);
         }
-        let Some(permit) = permit else { return Ok(response) };
+        let Some(permit) = permit else { return Ok(Sent { response, waited }) };
         if response.status().is_client_error()
             || refusal.is_some_and(|refusal| !refusal.may_be_processed)
         {
@@ -193,14 +174,13 @@ where
         } else {
             response.extensions_mut().insert(Estimated(Arc::new(Mutex::new(Some(permit)))));
         }
-        Ok(response)
+        Ok(Sent { response, waited })
     }
 
-    /// Waits for a slot, and leaves the request the rest of its timeout.
     async fn acquire(
         &self,
         connection: &Connection,
-        request: &mut Request,
+        request: &Request,
     ) -> Result<Permit, AcquireError> {
         let mut wanted = self.throttler.request(connection);
         if let Some(max_wait) = self.max_wait {
@@ -211,18 +191,7 @@ where
         } else if request.method().is_safe() || request.method() == Method::DELETE {
             wanted = wanted.input_output_tokens(0, 0);
         }
-        let Some(timeout) = request.timeout_mut() else { return wanted.acquire().await };
-        let clock = self.throttler.clock();
-        let began_at = clock.now();
-        let acquired = clock::timeout(*timeout, wanted.acquire()).await;
-        let waited = clock.now().saturating_since(began_at);
-        let permit = acquired.map_err(|_| AcquireError::DeadlineExceeded { waited })??;
-        *timeout = timeout.saturating_sub(waited);
-        if timeout.is_zero() {
-            permit.give_back();
-            return Err(AcquireError::DeadlineExceeded { waited });
-        }
-        Ok(permit)
+        wanted.acquire().await
     }
 
     async fn pause(&self, connection: &Connection, refusal: Refusal) {
@@ -255,12 +224,12 @@ where
         for _ in 0..self.max_redirects {
             let copy = redirect::Original::of(&request);
             let began_at = clock.now();
-            let response = self.send(request, extensions, next.clone()).await?;
-            let took = clock.now().saturating_since(began_at);
+            let Sent { response, waited } = self.send(request, extensions, next.clone()).await?;
+            let took = clock.now().saturating_since(began_at).saturating_sub(waited);
             let Some(redirected) = copy.follow(&response, took) else { return Ok(response) };
             request = redirected;
         }
-        self.send(request, extensions, next).await
+        Ok(self.send(request, extensions, next).await?.response)
     }
 }
 

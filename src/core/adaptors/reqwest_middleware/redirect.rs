@@ -15,8 +15,14 @@ const OF_THE_BODY: [HeaderName; 4] = [
 ];
 
 /// What another origin must not get.
-const OF_THE_ORIGIN: [HeaderName; 4] =
-    [header::AUTHORIZATION, header::COOKIE, header::PROXY_AUTHORIZATION, header::HOST];
+const OF_THE_ORIGIN: [HeaderName; 6] = [
+    header::AUTHORIZATION,
+    header::COOKIE,
+    HeaderName::from_static("cookie2"),
+    header::PROXY_AUTHORIZATION,
+    header::WWW_AUTHENTICATE,
+    header::HOST,
+];
 
 /// The error of a request whose redirect the client has followed itself.
 #[derive(Debug, Error)]

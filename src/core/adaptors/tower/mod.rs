@@ -1,7 +1,5 @@
 //! A tower layer that throttles a service.
 
-mod boxing;
-
 use std::error::Error;
 use std::fmt;
 use std::future::{Future, poll_fn};
@@ -11,8 +9,9 @@ use std::task::{Context, Poll};
 use tower_layer::Layer;
 use tower_service::Service;
 
-pub use self::boxing::BoxingErrors;
-use crate::client::{AcquireError, Connection, Observation, Permit, Throttler};
+use crate::client::{Connection, Observation, Permit, Throttler};
+
+type BoxError = Box<dyn Error + Send + Sync>;
 
 /// A layer that makes the requests of a service wait for a slot. See [`Throttled`].
 #[derive(Clone)]
@@ -29,6 +28,9 @@ pub struct ThrottleLayer<C, O = (), T = ()> {
 /// `connection_of` returns the connection of a request, or `None` to send it at once. A waiting
 /// request occupies no capacity of the inner service, such as a place of a concurrency limit.
 /// Dropping the response future leaves the queue.
+///
+/// As with tower's own layers, the error is a box. It contains the unchanged error of the inner
+/// service, or an [`AcquireError`](crate::AcquireError).
 #[derive(Clone)]
 pub struct Throttled<S, C, O = (), T = ()> {
     inner: S,
@@ -36,21 +38,6 @@ pub struct Throttled<S, C, O = (), T = ()> {
     connection_of: C,
     observer: O,
     estimator: T,
-}
-
-/// The error of a [`Throttled`] service.
-///
-/// It implements [`Error`] only if `E` does, which a boxed error does not. So use
-/// [`ThrottleLayer::boxing_errors`] around layers such as tower's `timeout`.
-#[derive(Debug)]
-#[non_exhaustive]
-pub enum ThrottledError<E> {
-    /// There was no slot, and the request was not sent.
-    NotGranted(AcquireError),
-    /// The error of the inner service.
-    Service(E),
-    /// The [hold](crate::Hold) of the request was lost, and its response future was dropped.
-    HoldLost,
 }
 
 impl<C> ThrottleLayer<C> {
@@ -80,14 +67,6 @@ impl<C, O> ThrottleLayer<C, O> {
     pub fn with_tokens<R, T: Fn(&R) -> (u32, u32)>(self, tokens_of: T) -> ThrottleLayer<C, O, T> {
         let Self { throttler, connection_of, observer, estimator: () } = self;
         ThrottleLayer { throttler, connection_of, observer, estimator: tokens_of }
-    }
-}
-
-impl<C, O, T> ThrottleLayer<C, O, T> {
-    /// Makes the service fail with a boxed error, as tower's own layers do. The box contains the
-    /// unchanged error of the inner service, or an [`AcquireError`].
-    pub const fn boxing_errors(self) -> BoxingErrors<Self> {
-        BoxingErrors(self)
     }
 }
 
@@ -147,6 +126,7 @@ impl<S, C: Clone, O: Clone, T: Clone> Layer<S> for ThrottleLayer<C, O, T> {
 impl<S, C, O, T, R> Service<R> for Throttled<S, C, O, T>
 where
     S: Service<R> + Clone + Send + 'static,
+    S::Error: Into<BoxError>,
     S::Future: Send,
     C: Fn(&R) -> Option<Connection>,
     O: Observer<S::Response>,
@@ -154,11 +134,11 @@ where
     R: Send + 'static,
 {
     type Response = S::Response;
-    type Error = ThrottledError<S::Error>;
+    type Error = BoxError;
     type Future = Pin<Box<dyn Future<Output = Result<S::Response, Self::Error>> + Send>>;
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Self::Error>> {
-        self.inner.poll_ready(cx).map_err(ThrottledError::Service)
+        self.inner.poll_ready(cx).map_err(Into::into)
     }
 
     fn call(&mut self, request: R) -> Self::Future {
@@ -171,7 +151,7 @@ where
         let observer = self.observer.clone();
         Box::pin(async move {
             let Some(connection) = connection else {
-                return ready.call(request).await.map_err(ThrottledError::Service);
+                return ready.call(request).await.map_err(Into::into);
             };
             // The ready service may have reserved capacity, which more urgent requests need first.
             let mut service = ready.clone();
@@ -180,8 +160,7 @@ where
                 acquire_and_ready(&throttler, &connection, tokens, &mut service).await?;
             let call = pin!(service.call(request));
             let output = permit.run_held(&connection, call, Result::is_ok).await;
-            let response =
-                output.map_err(|_| ThrottledError::HoldLost)?.map_err(ThrottledError::Service)?;
+            let response = output?.map_err(Into::into)?;
             if permit.wants_readings() {
                 permit.observe(observer.observe(&response));
             }
@@ -191,32 +170,32 @@ where
 }
 
 /// Returns when the request has a slot, and the service is ready for it.
-async fn acquire_and_ready<S: Service<R>, R>(
+async fn acquire_and_ready<S: Service<R, Error: Into<BoxError>>, R>(
     throttler: &Throttler,
     connection: &Connection,
     tokens: Option<(u32, u32)>,
     service: &mut S,
-) -> Result<Permit, ThrottledError<S::Error>> {
+) -> Result<Permit, BoxError> {
     let wanted = || match tokens {
         Some((input, output)) => throttler.request(connection).input_output_tokens(input, output),
         None => throttler.request(connection),
     };
     let clock = throttler.clock();
     let made_at = clock.now();
-    let permit = wanted().acquire().await.map_err(ThrottledError::NotGranted)?;
+    let permit = wanted().acquire().await?;
     match permit.before_start(poll_fn(|context| service.poll_ready(context))).await {
         Some(Ok(())) => return Ok(permit),
         Some(Err(error)) => {
             permit.give_back();
-            return Err(ThrottledError::Service(error));
+            return Err(error.into());
         }
         // A later start could exceed the limit at the platform.
         None => permit.give_back(),
     }
     // The request keeps the service ready this time, so it needs no third slot.
-    poll_fn(|context| service.poll_ready(context)).await.map_err(ThrottledError::Service)?;
+    poll_fn(|context| service.poll_ready(context)).await.map_err(Into::into)?;
     let age = clock.now().saturating_since(made_at);
-    wanted().acquire_again(age).await.map_err(ThrottledError::NotGranted)
+    Ok(wanted().acquire_again(age).await?)
 }
 
 impl<C, O, T> fmt::Debug for ThrottleLayer<C, O, T> {
@@ -228,25 +207,5 @@ impl<C, O, T> fmt::Debug for ThrottleLayer<C, O, T> {
 impl<S: fmt::Debug, C, O, T> fmt::Debug for Throttled<S, C, O, T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Throttled").field("inner", &self.inner).finish_non_exhaustive()
-    }
-}
-
-impl<E: fmt::Display> fmt::Display for ThrottledError<E> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NotGranted(error) => write!(f, "the request was not sent: {error}"),
-            Self::Service(error) => error.fmt(f),
-            Self::HoldLost => fmt::Display::fmt(&AcquireError::HoldLost, f),
-        }
-    }
-}
-
-impl<E: Error + 'static> Error for ThrottledError<E> {
-    fn source(&self) -> Option<&(dyn Error + 'static)> {
-        match self {
-            Self::NotGranted(error) => Some(error),
-            Self::Service(error) => error.source(),
-            Self::HoldLost => None,
-        }
     }
 }
