@@ -14,6 +14,7 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, getpgrp, kill_process, kill_process_group};
 use tokio::process::Command;
 
+use super::watchdog::Watchdog;
 use crate::cli::shutdown::Signals;
 use crate::clock;
 
@@ -44,6 +45,7 @@ pub(super) struct Child {
     process: tokio::process::Child,
     /// Its process group, if it leads one.
     group: Option<Pid>,
+    _watchdog: Option<Watchdog>,
 }
 
 /// Starts a command. It inherits standard input and output, the directory and the environment.
@@ -60,7 +62,14 @@ pub(super) fn spawn(command: &[OsString], has_hold: bool) -> Result<Child, Spawn
         .args(arguments)
         .spawn()
         .map_err(|source| SpawnError { command: program, source })?;
-    Ok(Child { group: pid(&process).filter(|_| leads_group), process })
+    let id = pid(&process);
+    let watchdog = id.filter(|_| has_hold).and_then(|id| {
+        let watchdog = Watchdog::start(id, leads_group);
+        let warn =
+            |error: &_| eprintln!("turnstile: a kill would not stop the command: sh: {error}");
+        watchdog.inspect_err(warn).ok()
+    });
+    Ok(Child { group: id.filter(|_| leads_group), process, _watchdog: watchdog })
 }
 
 /// Waits until the command has ended, and forwards signals to it. Returns the exit code of the

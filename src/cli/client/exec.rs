@@ -1,8 +1,8 @@
 //! `turnstile exec`: waits for a slot and then runs a command.
 //!
 //! Promises: the command starts only with a slot. If it cannot be started, the slot is returned. A
-//! hold is renewed while the command runs, and the command is stopped if the hold is lost. The exit
-//! of the command reports that its call has returned.
+//! hold is renewed while the command runs, and the command is stopped if the hold is lost or this
+//! process is killed. The exit of the command reports that its call has returned.
 
 use std::ffi::OsString;
 use std::io;

@@ -17,6 +17,7 @@ mod grant;
 mod hold;
 mod request;
 mod scopes;
+mod watchdog;
 
 pub(crate) use self::acquire::{AcquireArgs, TryArgs, acquire, try_acquire};
 pub(crate) use self::exec::{ExecArgs, ExecError, run as exec};

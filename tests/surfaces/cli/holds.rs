@@ -6,7 +6,7 @@ use std::time::Duration;
 use std::{fs, thread};
 
 use super::support::{BackgroundCommand, RunningNode};
-use crate::support::turnstile;
+use crate::support::{turnstile, wait_until};
 
 fn args<'a>(command: &'a str, limit: &'a str, more: &[&'a str]) -> Vec<&'a str> {
     [&[command, "test/app", "--limit", limit], more].concat()
@@ -46,8 +46,20 @@ fn exec_stops_its_command_if_the_hold_cannot_be_renewed() {
 fn exec_also_stops_the_processes_that_its_command_has_started() {
     let node = RunningNode::in_memory();
     let script = ["--", "sh", "-c", "sleep 600 & echo running; wait"];
-    let stops: [&dyn Fn(&BackgroundCommand); 2] =
-        [&|running| running.signal("TERM"), &|_| drop(node.succeed("reset test/app"))];
+    let stops: [&dyn Fn(&BackgroundCommand); 3] = [
+        &|running| running.signal("TERM"),
+        &|_| drop(node.succeed("reset test/app")),
+        &|running| {
+            // A kill in the instant between the two starts goes unnoticed.
+            let id = running.process_id();
+            let children = format!("/proc/{id}/task/{id}/children");
+            let has_watchdog = |list: String| list.split_whitespace().count() == 2;
+            wait_until("both have started", || {
+                fs::read_to_string(&children).map_or(true, has_watchdog)
+            });
+            running.signal("KILL");
+        },
+    ];
     for stop in stops {
         let mut command = turnstile(&args("exec", "1:concurrent:lease=3s", &script));
         // A new group is not in the foreground of the terminal that runs the tests.
