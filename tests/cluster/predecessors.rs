@@ -61,7 +61,7 @@ async fn without_a_checkpoint_a_daily_limit_waits_until_an_operator_ends_the_wai
         wait_until("the node warns", || nodes[0].log().contains("`turnstile end-wait` ends"));
         assert!(nodes[0].log().contains("holds calls back for 86"), "{}", nodes[0].log());
         let refusal = String::from_utf8(run(&nodes[2], "try mail/other --limit 5/1d").stdout);
-        assert!(refusal.as_ref().unwrap().contains("has no room"), "{refusal:?}");
+        assert!(refusal.as_ref().unwrap().contains("the cluster is new"), "{refusal:?}");
         assert!(succeeds(&nodes[0], "end-wait"));
         waiting.join().unwrap()
     });

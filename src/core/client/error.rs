@@ -316,7 +316,7 @@ pub fn describe_blocker(blocked_by: &Blocker, scope: Option<&ScopeName>) -> Stri
     match (scope.map(ScopeName::as_str), blocked_by) {
         (None, _) => blocked_by.to_string(),
         (Some(scope), Blocker::Pause) => format!("the scope {scope:?} is paused"),
-        (Some(scope), Blocker::Limit { .. } | Blocker::Queue) => {
+        (Some(scope), Blocker::Limit { .. } | Blocker::ColdStart | Blocker::Queue) => {
             format!("in the scope {scope:?}, {blocked_by}")
         }
     }

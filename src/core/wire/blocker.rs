@@ -27,6 +27,7 @@ pub fn to_blocker(blocked_by: &Blocker, scope: Option<&ScopeName>) -> v1::Blocke
             }
         }
         Blocker::Pause => v1::Blocker { is_paused: true, ..queue },
+        Blocker::ColdStart => v1::Blocker { is_cold_start: true, ..queue },
         Blocker::Queue => queue,
     }
 }
@@ -43,6 +44,9 @@ pub(crate) fn parse_blocker(
     let scope = parse_scope_name("scope", &message.scope).map_err(|bad| bad.within(field))?;
     if message.is_paused {
         return Ok((Blocker::Pause, scope));
+    }
+    if message.is_cold_start {
+        return Ok((Blocker::ColdStart, scope));
     }
     let origin = match message.origin() {
         v1::LimitOrigin::Unspecified => return Ok((Blocker::Queue, scope)),

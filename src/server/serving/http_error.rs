@@ -308,6 +308,7 @@ fn rate_limit(declared: &Limits, blocked_by: Blocker, retry_after: u64) -> [Stri
             }
         },
         Blocker::Pause => "\"pause\"".to_owned(),
+        Blocker::ColdStart => "\"cold-start\"".to_owned(),
         Blocker::Queue => "\"queue\"".to_owned(),
     };
     [policies.join(", "), format!("{blocker};r=0;t={retry_after}")]

@@ -26,7 +26,9 @@ const PERIODS: Partial<Record<Period, string>> = {
 };
 
 /** Describes the limit or pause that blocks a request. */
-export function describeBlocker({ limit, origin, isPaused, scope, countInForce }: Blocker): string {
+export function describeBlocker(blockedBy: Blocker): string {
+  const { limit, origin, isPaused, isColdStart, scope, countInForce } = blockedBy;
+  if (isColdStart) return "the cluster is new, and a former one may have used the limit";
   const blocker = scope === "" ? "the connection" : `the scope ${JSON.stringify(scope)}`;
   if (isPaused) return `${blocker} is paused`;
   const where = scope === "" ? "" : ` in ${blocker}`;

@@ -11,9 +11,9 @@ use crate::engine::scheduling::throttle::{Blocker, LimitOrigin};
 #[serde(rename_all = "camelCase")]
 #[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(rename = "Blocker"))]
 pub struct JsonBlocker {
-    /// `limit`: a limit has no capacity. `pause`: the connection or scope is paused. `queue`: other
-    /// requests are served first.
-    #[cfg_attr(feature = "openapi", schemars(extend("enum" = ["limit", "pause", "queue"])))]
+    /// `limit`: a limit has no capacity. `pause`: the connection or scope is paused. `coldStart`: a
+    /// former cluster may have used a limit. `queue`: other requests are served first.
+    #[cfg_attr(feature = "openapi", schemars(extend("enum" = ["limit", "pause", "coldStart", "queue"])))]
     kind: &'static str,
     /// The limit that has no capacity.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -55,6 +55,7 @@ impl JsonBlocker {
                 }
             }
             Blocker::Pause => Self { kind: "pause", ..queue },
+            Blocker::ColdStart => Self { kind: "coldStart", ..queue },
             Blocker::Queue => queue,
         }
     }

@@ -262,8 +262,8 @@ pub struct Grant {
     #[prost(bool, tag = "12")]
     pub wants_readings: bool,
 }
-/// What blocks a request: a limit without room, a pause, or, if neither is set, requests that are
-/// served first.
+/// What blocks a request: a limit without room, a pause, the cold-start wait, or, if none is set,
+/// requests that are served first.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Blocker {
     /// Limit that takes longest to have room. Not set if no limit blocks the request.
@@ -281,6 +281,9 @@ pub struct Blocker {
     /// Count that readings have put in force for `limit`. Not set if that is the stated count.
     #[prost(uint32, optional, tag = "5")]
     pub count_in_force: ::core::option::Option<u32>,
+    /// True if no recorded call fills a limit, but a former cluster may have used it.
+    #[prost(bool, tag = "6")]
+    pub is_cold_start: bool,
 }
 /// Request of ThrottleService.Acquire.
 #[derive(Clone, PartialEq, ::prost::Message)]

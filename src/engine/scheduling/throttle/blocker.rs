@@ -28,6 +28,8 @@ pub enum Blocker {
     },
     /// The connection is paused.
     Pause,
+    /// No recorded call fills a limit, but a previous cluster may have used it.
+    ColdStart,
     /// Other requests are ahead in the queue.
     Queue,
 }
@@ -49,6 +51,9 @@ impl fmt::Display for Blocker {
                 write!(f, "the limit of {limit}, which an operator has set, has no room")
             }
             Self::Pause => f.write_str("the connection is paused"),
+            Self::ColdStart => {
+                f.write_str("the cluster is new, and a former one may have used the limit")
+            }
             Self::Queue => f.write_str("other requests come first"),
         }
     }

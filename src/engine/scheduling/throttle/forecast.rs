@@ -459,15 +459,13 @@ impl Stage<'_> {
         let is_full = |limit: &RateLimit| !self.mirror.budget_view(*limit).is_probing(now);
         let exhausted = || self.mirror.exhausted_limit(now, self.cost, niceness).filter(is_full);
         let binding = limiter.blocking_limit_for(now, self.cost, niceness);
-        // Only the ledger knows what a previous cluster may have used of a limit.
-        let refused = || {
-            let longest = limiter.limits().max_by_key(RateLimit::window);
-            longest.filter(|_| self.mirror.not_before_for(niceness) > now)
-        };
-        let binding = binding.or_else(exhausted).or_else(pacing).or_else(refused);
+        let binding = binding.or_else(exhausted).or_else(pacing);
         let binding =
             binding.map(|limit| limit.with_count_in_force(Some(limiter.count_of(&limit))));
         let blocker = |limit| Blocker::Limit { limit, origin: self.origin_of(&limit) };
-        Blockage { blocked_by: binding.map_or(Blocker::Queue, blocker), scope }
+        // Only the ledger knows what a previous cluster may have used of a limit.
+        let is_held = self.mirror.awaits_cold_start(now, niceness);
+        let otherwise = if is_held { Blocker::ColdStart } else { Blocker::Queue };
+        Blockage { blocked_by: binding.map_or(otherwise, blocker), scope }
     }
 }

@@ -45,6 +45,8 @@ pub(super) struct Mirror {
     not_before: LedgerTime,
     /// The class of the demand that the ledger has answered with `not_before`.
     refused_class: Niceness,
+    /// Whether the last refusal is the ledger's, and not one that the mirror expects.
+    is_refused_by_ledger: bool,
     /// When the ledger last got capacity other than by the passing of time.
     freed_at: Option<LedgerTime>,
     /// The stamp at which the ledger last ended a pause, or changed the cold-start wait.
@@ -66,6 +68,7 @@ impl Mirror {
             calendar: None,
             not_before: LedgerTime::ZERO,
             refused_class: Niceness::URGENT,
+            is_refused_by_ledger: false,
             freed_at: None,
             resumed_at: LedgerTime::ZERO,
         }
@@ -431,6 +434,7 @@ impl Mirror {
         if !is_outdated && !self.has_news() {
             self.not_before = at;
             self.refused_class = class;
+            self.is_refused_by_ledger = true;
         }
     }
 
@@ -453,6 +457,13 @@ impl Mirror {
     pub(super) const fn expect_refusal(&mut self, at: LedgerTime) {
         self.not_before = at;
         self.refused_class = Niceness::URGENT;
+        self.is_refused_by_ledger = false;
+    }
+
+    /// Whether the ledger has refused this niceness. If the mirror has capacity, only
+    /// the cold-start wait explains that.
+    pub(super) fn awaits_cold_start(&self, now: LedgerTime, niceness: Niceness) -> bool {
+        self.is_refused_by_ledger && self.not_before_for(niceness) > now
     }
 
     /// Whether the last refusal still holds.

@@ -48,7 +48,7 @@ impl OpenCall {
         let is_for_tokens = match blocker {
             Blocker::Limit { limit, .. } => limit.dimension().is_estimated(),
             Blocker::Queue => true,
-            Blocker::Pause => false,
+            Blocker::Pause | Blocker::ColdStart => false,
         };
         is_for_tokens && (self.count(false) > 0 || self.had_company)
     }

@@ -267,18 +267,20 @@ class Grant(_message.Message):
     def __init__(self, request_id: _Optional[str] = ..., arrival: _Optional[int] = ..., grant_number: _Optional[int] = ..., waited: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., start_within: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., margin: _Optional[_Union[Margin, _Mapping]] = ..., owner_generation: _Optional[int] = ..., requeued_at: _Optional[int] = ..., permit: _Optional[bytes] = ..., is_scoped: _Optional[bool] = ..., lease: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., wants_readings: _Optional[bool] = ...) -> None: ...
 
 class Blocker(_message.Message):
-    __slots__ = ("limit", "origin", "is_paused", "scope", "count_in_force")
+    __slots__ = ("limit", "origin", "is_paused", "scope", "count_in_force", "is_cold_start")
     LIMIT_FIELD_NUMBER: _ClassVar[int]
     ORIGIN_FIELD_NUMBER: _ClassVar[int]
     IS_PAUSED_FIELD_NUMBER: _ClassVar[int]
     SCOPE_FIELD_NUMBER: _ClassVar[int]
     COUNT_IN_FORCE_FIELD_NUMBER: _ClassVar[int]
+    IS_COLD_START_FIELD_NUMBER: _ClassVar[int]
     limit: RateLimit
     origin: LimitOrigin
     is_paused: bool
     scope: str
     count_in_force: int
-    def __init__(self, limit: _Optional[_Union[RateLimit, _Mapping]] = ..., origin: _Optional[_Union[LimitOrigin, str]] = ..., is_paused: _Optional[bool] = ..., scope: _Optional[str] = ..., count_in_force: _Optional[int] = ...) -> None: ...
+    is_cold_start: bool
+    def __init__(self, limit: _Optional[_Union[RateLimit, _Mapping]] = ..., origin: _Optional[_Union[LimitOrigin, str]] = ..., is_paused: _Optional[bool] = ..., scope: _Optional[str] = ..., count_in_force: _Optional[int] = ..., is_cold_start: _Optional[bool] = ...) -> None: ...
 
 class AcquireRequest(_message.Message):
     __slots__ = ("acquire",)
