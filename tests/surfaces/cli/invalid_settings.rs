@@ -122,6 +122,16 @@ fn exactly_one_of_data_and_memory_is_required() {
 }
 
 #[test]
+fn a_non_breaking_space_is_named_as_the_cause() {
+    for line in
+        ["memory\u{a0}= true", "memory =\u{a0}true", "\u{a0}memory = true", "name = 'a'\u{a0}"]
+    {
+        let errors = config_errors(line, &[], &[]);
+        assert!(errors[0].contains("non-breaking space"), "{line:?}: {errors:?}");
+    }
+}
+
+#[test]
 fn a_file_that_is_not_toml_is_refused_with_line_and_column() {
     let errors = config_errors("memory = true\nshards = \n", &[], &[]);
     assert!(

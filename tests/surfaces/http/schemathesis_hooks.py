@@ -32,8 +32,18 @@ def fit_reserves(value):
             fit_reserves(part)
 
 
+def replace_nulls(value):
+    """The server takes `null` for an absent field on purpose, so try another wrong type."""
+    if isinstance(value, dict):
+        value.update({name: [[]] for name, field in value.items() if field is None})
+    if isinstance(value, dict | list):
+        for part in value.values() if isinstance(value, dict) else value:
+            replace_nulls(part)
+
+
 @schemathesis.hook
 def before_call(context, case, kwargs):
+    replace_nulls(case.body)
     fit_reserves(case.body)
     if case.operation.path.endswith(("/penalize", "/pause", "/resume", "/reset")):
         name_scope_once(case)

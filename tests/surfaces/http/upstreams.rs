@@ -83,7 +83,7 @@ async fn an_invalid_field_of_an_upstream_is_named() {
         (json!({ "url": "https://10.0.0.1" }), "url"),
         (json!({ "url": "https://h?q" }), "url"),
         (json!({ "url": "http://127.0.0.1:1" }), "url"),
-        (json!({ "tokens": null }), "tokens"),
+        (json!({ "tokens": 7 }), "tokens"),
         (json!({ "tokens": "all" }), "tokens"),
         (
             json!({ "rateLimits": [{ "requestCount": 1, "windowSeconds": 0 }] }),

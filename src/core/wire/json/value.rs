@@ -85,14 +85,14 @@ fn whole_number<'de, D: Deserializer<'de>>(deserializer: D, min: u64) -> Result<
     u32::try_from(deserializer.deserialize_any(range)?).map_err(Error::custom)
 }
 
-/// Deserializes a field that can be omitted, but not `null`.
+/// Deserializes a field that can be omitted. The reader of a request removes `null` first.
 pub fn optional<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     deserializer: D,
 ) -> Result<Option<T>, D::Error> {
     T::deserialize(deserializer).map(Some)
 }
 
-/// Deserializes an object that can be omitted, but is neither `null` nor a list.
+/// Deserializes an object that can be omitted, but is not a list.
 pub(crate) fn optional_object<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     deserializer: D,
 ) -> Result<Option<T>, D::Error> {

@@ -65,9 +65,13 @@ fn percent(text: &str) -> Option<u32> {
 /// # Errors
 /// The invalid part, and the rule that it violates.
 pub fn limit(text: &str) -> Result<RateLimit, String> {
-    if text.split_once(',').is_some_and(|(first, rest)| first.contains('/') && rest.contains('/')) {
-        let rule = "it has several limits: give each by itself, such as 1/s and then 9/m";
-        return Err(rule.to_owned());
+    let has_window = |entry: &&str| entry.contains('/') || entry.contains(" per ");
+    let entries: Vec<&str> = text.split([',', ';']).map(str::trim).filter(has_window).collect();
+    if let [first, second, ..] = entries[..] {
+        let [first, second] = [first, second].map(Redacted::new);
+        return Err(format!(
+            "it has several limits: give each by itself, {first:?} and {second:?}"
+        ));
     }
     let mut parts = text.split(':').map(str::trim);
     let rate = parts.next().unwrap_or_default();
@@ -77,8 +81,11 @@ pub fn limit(text: &str) -> Result<RateLimit, String> {
         None => return Err(FORMS.to_owned()),
     };
     let count = count.replace('_', "").parse().map_err(|_| {
+        let whole = window.and_then(|window| with_whole_count(count, window));
+        let remedy =
+            whole.map_or_else(|| ", such as 10000".to_owned(), |it| format!(": write {it}"));
         format!(
-            "the count is {:?}: it must be a whole number from 1 to {}, such as 10000",
+            "the count is {:?}: it must be a whole number from 1 to {}{remedy}",
             Redacted::new(count),
             u32::MAX
         )
@@ -113,6 +120,22 @@ impl FromStr for RateLimit {
     fn from_str(text: &str) -> Result<Self, InvalidInput> {
         limit(text).map_err(|rule| InvalidInput::UnreadableLimit { text: text.to_owned(), rule })
     }
+}
+
+/// The same rate in the shortest window that has a whole count, such as `1/2s` for `0.5/s`.
+fn with_whole_count(count: &str, window: &str) -> Option<String> {
+    let (whole, fraction) = count.split_once('.')?;
+    // The dot of `1.000` may separate thousands.
+    if fraction.len() == 3 && whole != "0" {
+        return None;
+    }
+    let Ok(Window::Rolling(window)) = parse_window(window) else { return None };
+    let scale = 10_u32.checked_pow(fraction.len().try_into().ok()?).filter(|it| *it <= 10_000)?;
+    let scaled = u64::from(format!("{whole}{fraction}").parse::<u32>().ok()?);
+    let is_whole = |times: &u32| (scaled * u64::from(*times)).is_multiple_of(scale.into());
+    let times = (1..=scale).find(is_whole).filter(|_| scaled > 0)?;
+    let count = scaled * u64::from(times) / u64::from(scale);
+    Some(format!("{count}/{}s", window.checked_mul(times)?.as_secs_f64()))
 }
 
 /// What follows the slash.
@@ -383,6 +406,22 @@ mod tests {
             ("1,000/h", "the count is \"1,000\""),
             ("1/month", "the window is \"month\": months differ in length"),
             ("1.5/60s", "the count is \"1.5\""),
+            (
+                "0.5/s",
+                "the count is \"0.5\": it must be a whole number from 1 to 4294967295: write 1/2s",
+            ),
+            (
+                "2.5/m",
+                "the count is \"2.5\": it must be a whole number from 1 to 4294967295: write 5/120s",
+            ),
+            (
+                "1.000/h",
+                "the count is \"1.000\": it must be a whole number from 1 to 4294967295, such",
+            ),
+            (
+                "10/second;1000/hour",
+                "it has several limits: give each by itself, \"10/second\" and \"1000/hour\"",
+            ),
             ("4294967296/60s", "the count is \"4294967296\""),
             ("0/60s", "request count is 0: must be at least 1"),
             ("3/", "the window is \"\": it must be a number of seconds"),

@@ -10,6 +10,7 @@ use axum::middleware::Next;
 use axum::response::Response;
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use serde::de::DeserializeOwned;
+use serde_json::{Map, Value};
 
 use super::extras::{self, Fields};
 use super::query::unread_query;
@@ -130,18 +131,58 @@ async fn read(body: Body) -> Result<Bytes, HttpError> {
     Ok(body.to_bytes())
 }
 
-/// Deserializes a JSON object, or names the invalid field.
+/// Deserializes a JSON object, or names the invalid field. A field that is `null` counts as left
+/// out, as many serializers mean it.
 fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, BadField> {
-    let mut reader = serde_json::Deserializer::from_slice(without_mark(bytes));
+    let bytes = without_mark(bytes);
+    parse_strictly(bytes).or_else(|bad| {
+        // A tree takes time and has no positions, so only a body that needs it gets one.
+        if !bad.rule.contains("null") {
+            return Err(bad);
+        }
+        let mut tree: Value = parse_strictly::<Map<_, _>>(bytes)?.into();
+        remove_nulls(&mut tree);
+        parse_strictly(tree.to_string().as_bytes()).map_err(|bad| {
+            let rule = bad.rule.split(" at line ").next().unwrap_or_default();
+            BadField::new(bad.field.clone(), rule)
+        })
+    })
+}
+
+fn remove_nulls(value: &mut Value) {
+    match value {
+        Value::Object(fields) => {
+            fields.retain(|_, field| !field.is_null());
+            fields.values_mut().for_each(remove_nulls);
+        }
+        Value::Array(items) => items.iter_mut().for_each(remove_nulls),
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {}
+    }
+}
+
+fn parse_strictly<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, BadField> {
+    let mut reader = serde_json::Deserializer::from_slice(bytes);
     let JsonObject(value) = serde_path_to_error::deserialize(&mut reader).map_err(|error| {
         let path = error.path().to_string();
-        let rule = error.inner().to_string();
-        let remedy =
-            if rule.starts_with("trailing comma") { ": JSON has none; remove it" } else { "" };
-        BadField::new(field_of_error(&path, &rule), rule + remedy)
+        let rule = rule_of(error.inner(), bytes);
+        BadField::new(field_of_error(&path, &rule), rule)
     })?;
-    reader.end().map_err(|error| BadField::new("body", error))?;
+    reader.end().map_err(|error| BadField::new("body", rule_of(&error, bytes)))?;
     Ok(value)
+}
+
+/// The message of an error in `bytes`, with the cause if it is a habit from other formats.
+fn rule_of(error: &serde_json::Error, bytes: &[u8]) -> String {
+    let line = bytes.split(|byte| *byte == b'\n').nth(error.line().saturating_sub(1));
+    let found = line.and_then(|line| line.get(error.column().saturating_sub(1)..));
+    let rule = error.to_string();
+    let remedy = match found.filter(|_| error.is_syntax()) {
+        Some([b'/', b'/' | b'*', ..] | [b'#', ..]) => ": JSON has no comments; remove this one",
+        Some([0xc2, 0xa0, ..]) => ": this is a non-breaking space; type a plain one",
+        _ if rule.starts_with("trailing comma") => ": JSON has none; remove it",
+        _ => "",
+    };
+    rule + remedy
 }
 
 /// Returns the path of the invalid field. For a missing or unknown field, serde's path ends at its
@@ -169,6 +210,29 @@ mod tests {
 
     fn invalid_field(text: &str) -> String {
         parse::<AcquireBody>(text.as_bytes()).expect_err("an invalid body").field
+    }
+
+    #[test]
+    fn an_optional_field_may_be_null_at_any_depth() {
+        let body = r#"{"platform":"p","connection":"c","cost":null,"rateLimits":null,
+            "rateLimit":{"requestCount":1,"windowSeconds":1,"headroom":null},
+            "scopes":[{"name":"site","rateLimit":null}],"timeoutSeconds":null}"#;
+        parse::<AcquireBody>(body.as_bytes()).unwrap();
+        assert_eq!(invalid_field(&body.replace(r#""p""#, "null")), "platform");
+    }
+
+    #[test]
+    fn a_comment_or_a_non_breaking_space_is_named_as_the_cause() {
+        for (body, cause) in [
+            ("{\"platform\":\"p\", // ours\n}", "no comments"),
+            ("{\n\"platform\":\"p\" /* ours */}", "no comments"),
+            ("# ours\n{}", "no comments"),
+            ("{} // ours", "no comments"),
+            ("{\"platform\":\u{a0}\"p\"}", "non-breaking space"),
+        ] {
+            let rule = parse::<Fields>(body.as_bytes()).unwrap_err().rule;
+            assert!(rule.contains(cause), "{body}: {rule}");
+        }
     }
 
     #[test]

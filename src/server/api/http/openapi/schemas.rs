@@ -72,7 +72,8 @@ fn adapt(schema: &mut Schema) {
     }
 }
 
-/// A field that can be left out is never `null`.
+/// A response never has `null` in a field that can be left out. A request may, but generated clients
+/// are simpler without it.
 fn forbid_null(field: &mut Map<String, Value>) {
     field.retain(|keyword, value| !(keyword == "default" && value.is_null()));
     if let Some(Value::Array(words)) = field.get_mut("enum") {
