@@ -5,6 +5,7 @@
 
 mod admin;
 mod algorithms;
+mod arguments;
 mod client;
 mod completions;
 mod config_command;

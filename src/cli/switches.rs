@@ -3,6 +3,7 @@
 use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, Command};
 
+use super::arguments::arguments;
 use crate::spelling::switch;
 
 /// Parses the arguments of this process. A switch may have a value after `=`, in the spellings of
@@ -11,10 +12,11 @@ use crate::spelling::switch;
 /// # Errors
 /// If the arguments are invalid, or ask for the help.
 pub(super) fn parse(command: Command) -> Result<ArgMatches, clap::Error> {
+    let arguments = arguments()?;
     // Only a second attempt takes values, so that the help and its errors show plain switches.
-    match command.clone().try_get_matches() {
+    match command.clone().try_get_matches_from(&arguments) {
         Err(error) if error.kind() == ErrorKind::TooManyValues => {
-            with_values(command).try_get_matches()
+            with_values(command).try_get_matches_from(&arguments)
         }
         parsed => parsed,
     }

@@ -39,8 +39,8 @@ pub enum Storage {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ClusterConfig {
-    /// The address on which this node listens for other nodes. Only they should be able to reach
-    /// it, unless `tls` is set.
+    /// The address on which this node listens for other nodes. Unless it is on loopback, the node
+    /// needs `tls` or `insecure`.
     pub listen: SocketAddr,
     /// The address at which other nodes reach this one, as `host:port`. Set it if the port is
     /// mapped or the node is reached by name. `None` uses `listen`. If that is all interfaces,
@@ -61,6 +61,11 @@ pub struct ClusterConfig {
     pub expect: NonZeroUsize,
     /// How the nodes recognise each other. By default, all that reach `listen` can act as a node.
     pub tls: Option<PeerTls>,
+    /// Whether other machines may reach `listen` without `tls`. Set it only if all are trusted.
+    pub insecure: bool,
+    /// Whether the processes of other users are refused as peers.
+    #[doc(hidden)]
+    pub is_for_own_user: bool,
     /// The setting `peer_key_dir`. It needs `kubernetes`.
     #[doc(hidden)]
     pub peer_key_dir: Option<PathBuf>,
@@ -112,6 +117,8 @@ impl ClusterConfig {
             nameserver: None,
             expect,
             tls: None,
+            insecure: false,
+            is_for_own_user: false,
             peer_key_dir: None,
             heal: None,
             heal_delay: DEFAULT_DELAY,
@@ -132,6 +139,19 @@ impl ClusterConfig {
     #[must_use]
     pub fn with_tls(self, tls: PeerTls) -> Self {
         Self { tls: Some(tls), ..self }
+    }
+
+    /// Sets [`ClusterConfig::insecure`].
+    #[must_use]
+    pub fn with_insecure(self, insecure: bool) -> Self {
+        Self { insecure, ..self }
+    }
+
+    /// Whether peers need no certificate, although nobody has chosen that.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn is_unprotected(&self) -> bool {
+        self.tls.is_none() && self.peer_key_dir.is_none() && !self.insecure
     }
 
     /// Sets [`ClusterConfig::advertise`].

@@ -186,20 +186,48 @@ def test_an_embedded_node_gets_the_settings_and_variables_for_kubernetes(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     program = tmp_path / "turnstile"
-    program.write_text('#!/bin/sh\necho "$KUBERNETES_SERVICE_HOST $*" >"$0.got"\nexit 2\n')
+    got = '"$KUBERNETES_SERVICE_HOST $_TURNSTILE_ARGUMENTS"'
+    program.write_text(f'#!/bin/sh\necho {got} >"$0.got"\nexit 2\n')
     program.chmod(0o755)
     monkeypatch.setenv("TURNSTILE_BIN", str(program))
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.9")
     with pytest.raises(Unavailable, match="exited with code 2"):
         Turnstile.embedded("kubernetes:x", checkpoint="off", name="a", kubernetes_account="token")
-    assert set(program.with_suffix(".got").read_text().split()) >= {
-        "127.0.0.9",
+    host, flags = program.with_suffix(".got").read_text().split(maxsplit=1)
+    assert host == "127.0.0.9"
+    assert set(json.loads(flags)) >= {
         "--peers=kubernetes:x",
         "--peer-listen=0.0.0.0:7978",
         "--checkpoint=off",
         "--name=a",
         "--kubernetes-account=token",
     }
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can become another user")
+def test_an_embedded_node_serves_its_program_after_a_change_of_user_but_no_stranger() -> None:
+    program = """
+import os
+from pathlib import Path
+from turnstile import Connection, RateLimit, Refused, Turnstile
+calls = Connection("test", "mine", rate_limit=RateLimit(9, 1))
+with Turnstile.embedded(memory=True, gateway_proxy="http://app:secret@127.0.0.1:1") as client:
+    node = client._handle._own_node
+    print("secret" in Path(f"/proc/{node.pid}/cmdline").read_text())
+    # Another user may not be able to read the modules that a call imports.
+    with Turnstile([node.address()]) as same_user:
+        same_user.throttle(calls, int)
+    os.seteuid(65534)
+    print(client.throttle(calls, lambda: "granted"))
+    try:
+        Turnstile([node.address()]).throttle(calls, int)
+    except Refused as error:
+        print(error.reason)
+    os.seteuid(0)
+"""
+    variables = environment() | {"TURNSTILE_BIN": BINARY}
+    output = subprocess.check_output([sys.executable, "-c", program], env=variables, text=True)
+    assert output.split() == ["False", "granted", "OTHER_USER"]
 
 
 def test_wrong_settings_and_a_missing_program_are_errors_at_once(

@@ -105,7 +105,8 @@ function addFile(options: SecureContextOptions, option: keyof typeof FILES, path
   }
 }
 
-function fromEnvironment(): Credentials {
+/** The credentials that clients use by default. */
+export function fromEnvironment(): Credentials {
   return {
     token: variable("TURNSTILE_TOKEN"),
     tlsCa: variable("TURNSTILE_TLS_CA"),

@@ -1,8 +1,9 @@
+import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 
 import { onAbort } from "./base/abort.js";
 import { currentCaller, detached } from "./base/context.js";
-import { Identity, type Credentials } from "./credentials.js";
+import { fromEnvironment, Identity, type Credentials } from "./credentials.js";
 import { secondsOf } from "./base/duration.js";
 import { DeferredError, throttleError, UnavailableError, type ThrottleError } from "./errors.js";
 import type { Hold } from "./hold.js";
@@ -169,20 +170,24 @@ export class Turnstile extends Throttler {
   ): Promise<Turnstile> {
     // A wrong option must not leave a node running.
     parseMaxWaiting(maxWaiting);
-    const flags = { ...defaults(settings), ...settings };
+    // With its token, the node serves this process even after a change of user.
+    const given = fromEnvironment();
+    const credentials = { ...given, token: given.token ?? randomUUID() };
+    const { listen: stated, ...others } = { ...defaults(settings), ...settings };
     const options = {
       binary: findBinary(),
       flags: [
-        ...Object.entries(flags).map(([name, value]) => `--${kebabCase(name)}=${String(value)}`),
+        ...(stated === undefined ? [] : asFlags({ listen: stated })),
         ...(wait ? [] : ["--announce-early"]),
         ...(hasDefaultData(settings) ? ["--default-data"] : []),
       ],
+      privateFlags: asFlags({ ...others, parentToken: credentials.token }),
       env: process.env,
       logs: true,
       handsOver: true,
       log: new ClientLog(logger),
     };
-    const listen = String(flags["listen"] ?? variable("TURNSTILE_LISTEN")).trim();
+    const listen = String(stated ?? variable("TURNSTILE_LISTEN")).trim();
     const node = await OwnNode.start(options, listen);
     try {
       // Only the node's address shows whether the client needs its files for TLS.
@@ -192,7 +197,7 @@ export class Turnstile extends Throttler {
       throw error;
     }
     if (isAlone(settings)) options.log.warn("TURNSTILE_NO_PEERS", NO_PEERS);
-    const turnstile = new Turnstile({ nodes: [node.name], logger, maxWaiting });
+    const turnstile = new Turnstile({ nodes: [node.name], credentials, logger, maxWaiting });
     turnstile.#ownNode = node;
     addEmbedded(turnstile);
     return turnstile;
@@ -364,6 +369,10 @@ function defaults(settings: NodeSettings): NodeSettings {
     ...(isSet("listen") ? {} : { listen: "127.0.0.1:0" }),
     ...(isSet("peers") && !isSet("peerListen") ? { peerListen: "0.0.0.0:7978" } : {}),
   };
+}
+
+function asFlags(settings: NodeSettings): string[] {
+  return Object.entries(settings).map(([name, value]) => `--${kebabCase(name)}=${String(value)}`);
 }
 
 function isAlone(settings: NodeSettings): boolean {

@@ -85,13 +85,18 @@ test("an embedded node joins its peers, and ends with its client", async (t) => 
 
 test("an embedded node gets the settings and variables for Kubernetes", async (t) => {
   const program = `${await folder(t)}/turnstile`;
-  const script = '#!/bin/sh\necho "$KUBERNETES_SERVICE_HOST $*" >"$0.got"\nexit 2\n';
+  const lines = '"$KUBERNETES_SERVICE_HOST" "$*" "$_TURNSTILE_ARGUMENTS"';
+  const script = `#!/bin/sh\nprintf '%s\\n' ${lines} >"$0.got"\nexit 2\n`;
   await writeFile(program, script, { mode: 0o755 });
   setVariables(t, { TURNSTILE_BIN: program, KUBERNETES_SERVICE_HOST: "127.0.0.9" });
   const settings = { peers: "kubernetes:x", checkpoint: "off", name: "a", kubernetesAccount: "b" };
   await assert.rejects(Turnstile.embedded(settings), /exit code 2/);
-  const got = await readFile(`${program}.got`, "utf8");
-  assert.match(got, /^127\.0\.0\.9 .* --peer-listen=0\.0\.0\.0:7978 /);
+  const [host, commandLine, flags] = (await readFile(`${program}.got`, "utf8")).split("\n");
+  assert.equal(host, "127.0.0.9");
+  // Every user can read a command line, and a setting may have a password.
+  assert.match(commandLine ?? "", /^node --listen=127\.0\.0\.1:\d+ --until-input-ends$/);
+  const got = (JSON.parse(flags ?? "") as string[]).join(" ");
+  assert.match(got, / --peer-listen=0\.0\.0\.0:7978 /);
   assert.match(got, / --peers=kubernetes:x --checkpoint=off --name=a --kubernetes-account=b /);
 });
 

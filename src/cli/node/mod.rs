@@ -49,7 +49,7 @@ use crate::settings::{self, SettingsProblem};
 pub(crate) struct NodeArgs {
     #[command(flatten)]
     settings: SettingsArgs,
-    /// End when standard input closes, for a node that another program has started
+    /// End when standard input closes, and serve only this user, for a node of another program
     #[arg(long, help_heading = settings::TESTING)]
     until_input_ends: bool,
     /// Print the address as soon as the node listens, without its id, in place of the ready line
@@ -58,6 +58,9 @@ pub(crate) struct NodeArgs {
     /// Keep the log in the user's directory for an embedded node without peers
     #[arg(long, hide = true)]
     default_data: bool,
+    /// The token of the program that has started this node
+    #[arg(long, hide = true)]
+    parent_token: Option<String>,
     #[command(flatten)]
     shared_socket: SharedSocketArgs,
 }
@@ -166,6 +169,7 @@ pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
         until_input_ends,
         announce_early,
         default_data,
+        parent_token,
         shared_socket,
     } = args;
     if default_data {
@@ -176,6 +180,9 @@ pub(crate) fn run(args: NodeArgs) -> Result<(), NodeError> {
     }
     let mut settings =
         Settings::load(flags.0).map_err(|problems| NodeError::Settings { problems })?;
+    if until_input_ends {
+        settings.embed(parent_token.as_deref());
+    }
     if shared_socket.is_shared() {
         settings.share_with_own_user();
     }

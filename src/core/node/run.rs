@@ -160,6 +160,7 @@ impl Run {
                 PeerServer::new(peers.parts(), served),
                 listener,
                 tls_server,
+                cluster.is_for_own_user,
             ));
         }
         run.tasks.spawn(commits);

@@ -85,6 +85,12 @@ impl Runs {
         checkpoints: Option<Checkpoints>,
         clock: Clock,
     ) -> Result<Self, StartError> {
+        if let Some(cluster) = &config.cluster
+            && cluster.is_unprotected()
+            && !cluster.listen.ip().is_loopback()
+        {
+            return Err(StartError::Exposed { address: cluster.listen });
+        }
         let mut tasks = JoinSet::new();
         let continuity =
             Continuity::open(&config, checkpoints, &recovery, clock, &mut tasks).await?;
@@ -277,6 +283,7 @@ fn stop_reason_of(error: StartError) -> StopReason {
         StartError::ExpectedNodeInMemory { .. }
         | StartError::CannotHeal(_)
         | StartError::Checkpoint { .. }
+        | StartError::Exposed { .. }
         | StartError::Kubernetes(_)
         | StartError::Listen(_)
         | StartError::PeerKey { .. }

@@ -1,6 +1,7 @@
 //! The reasons why a node does not start.
 
 use std::io;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use thiserror::Error;
@@ -33,6 +34,16 @@ pub enum StartError {
     /// The node is configured to heal, and cannot.
     #[error("the node cannot heal: {0}")]
     CannotHeal(#[from] CannotHeal),
+    /// Every machine that reaches the address for peers could act as a node.
+    #[error(
+        "the address for peers is {address}, which other machines can reach: use \
+         ClusterConfig::with_tls, or with_insecure if all of them are trusted"
+    )]
+    #[non_exhaustive]
+    Exposed {
+        /// The address for peers.
+        address: SocketAddr,
+    },
     /// The node cannot listen on its address for peers.
     #[error(transparent)]
     Listen(#[from] BindError),

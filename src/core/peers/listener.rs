@@ -4,6 +4,9 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use axum::extract::Request;
+use axum::http::StatusCode;
+use axum::middleware::map_request;
 use thiserror::Error;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -11,7 +14,8 @@ use tonic::service::Routes;
 
 use super::link::MAX_MESSAGE_BYTES;
 use super::server::PeerServer;
-use crate::listener::{HttpBounds, HttpServer, Services};
+use crate::events;
+use crate::listener::{Arrival, HttpBounds, HttpServer, Services};
 use crate::security::TlsServer;
 use crate::wire::v1::peer_service_server::PeerServiceServer;
 
@@ -62,7 +66,12 @@ impl PeerListener {
 
 /// Serves peers until the node has ended, or until it is dropped. A node that has ended must not
 /// answer pings.
-pub(crate) async fn serve(server: PeerServer, listener: TcpListener, tls: Option<TlsServer>) {
+pub(crate) async fn serve(
+    server: PeerServer,
+    listener: TcpListener,
+    tls: Option<TlsServer>,
+    is_for_own_user: bool,
+) {
     let node_ended = server.node_ended();
     let service = PeerServiceServer::new(server);
     let service = service
@@ -70,11 +79,26 @@ pub(crate) async fn serve(server: PeerServer, listener: TcpListener, tls: Option
         .max_encoding_message_size(MAX_MESSAGE_BYTES);
     // Calls between nodes need no drain: their senders retry.
     let (_drain, draining) = watch::channel(false);
-    let usual = Routes::new(service).prepare().into_axum_router();
+    let mut usual = Routes::new(service).prepare().into_axum_router();
+    if is_for_own_user {
+        usual = usual.layer(map_request(refuse_other_users));
+    }
     let services = Services { when_full: usual.clone(), usual, ..Services::default() };
     let mut http_server = HttpServer::new(listener, services, BOUNDS, draining).with_tls(tls);
+    if is_for_own_user && !http_server.reserve_for_own_user() {
+        events::warn!(
+            "all peers are refused, because the users of sockets are unknown: set up TLS"
+        );
+    }
     tokio::select! {
         never = http_server.serve() => match never {},
         () = node_ended => {}
+    }
+}
+
+async fn refuse_other_users(request: Request) -> Result<Request, StatusCode> {
+    match request.extensions().get() {
+        Some(Arrival { is_of_other_user: true, .. }) => Err(StatusCode::FORBIDDEN),
+        _ => Ok(request),
     }
 }

@@ -45,7 +45,8 @@ pub enum ServerError {
     /// The node is for the programs of one user, but the system does not tell who calls.
     #[error(
         "cannot keep other users out, because neither /proc/net/tcp nor lsof lists the sockets; \
-         run `turnstile node`, and give programs its address"
+         run `turnstile node` and give programs its address, or give an embedded node the setting \
+         access_file, or insecure if all users are trusted"
     )]
     UnknownUsers,
     /// The node has no peers and no setting for its log, and the user has no directory for the log.

@@ -110,8 +110,15 @@ impl Server {
         mut cancelled: Pin<&'a mut (dyn Future<Output = ()> + Send + 'a)>,
     ) -> BoxFuture<'a, Result<Option<Self>, ServerError>> {
         Box::pin(async move {
-            let Settings { mut values, file, warnings, metrics, is_for_own_user, on_listening } =
-                settings;
+            let Settings {
+                mut values,
+                file,
+                warnings,
+                metrics,
+                is_for_own_user,
+                parent_token,
+                on_listening,
+            } = settings;
             for warning in &warnings {
                 tracing::warn!(target: TARGET, "{warning}");
             }
@@ -122,13 +129,14 @@ impl Server {
                 values.node.counts_downtime = true;
             }
             let checkpoints = checkpoints(&values);
-            let Security { tls, access_file, origins } = values.security;
+            let Security { tls, access_file, origins, .. } = values.security;
             let access = access_file.map(Access::from_file).transpose()?;
             let peer_tls = values.node.cluster.as_ref().and_then(|cluster| cluster.tls.as_ref());
             let access_control = AccessControl {
                 access,
                 origins,
                 peer_name: peer_tls.and_then(|tls| tls.own_name().ok()),
+                parent_token,
             };
             let listen = values.listen;
             let bounds = descriptors::bounds(values.bounds)?;

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use super::settings_file::SettingsFile;
-use crate::api::MetricsRenderer;
+use crate::api::{MetricsRenderer, hex_digest};
 use crate::settings::key::{flag, variable};
 use crate::settings::table::{ALL, LOG, LOG_FORMAT, OTLP_ENDPOINT, THREADS};
 use crate::settings::{self, EMBEDDED_DATA, Origin, Overrides, SettingsProblem, Values};
@@ -14,9 +14,10 @@ use crate::spelling::safe_message;
 /// The valid settings of a [`Server`](super::Server): those of `turnstile node`, from the same
 /// variables and the same file.
 ///
-/// Two defaults differ, so that a worker runs without any setting. The public port is a free one on
-/// loopback. The log is in memory if the node has peers or a checkpoint, and otherwise in the
-/// user's home directory, where only one program at a time can have it.
+/// Some defaults differ, so that a worker runs without any setting. The public port is a free one
+/// on loopback, and refuses other users of the machine. The log is in memory if the node has peers
+/// or a checkpoint, and otherwise in the user's home directory, where only one program at a time
+/// can have it.
 ///
 /// `log`, `log_format`, `threads` and `otlp_endpoint` have no effect, because the logger, the
 /// runtime and the tracer are those of your program.
@@ -27,6 +28,8 @@ pub struct Settings {
     pub(super) warnings: Vec<String>,
     pub(super) metrics: Option<MetricsRenderer>,
     pub(super) is_for_own_user: bool,
+    /// The digest of the token in [`Settings::embed`].
+    pub(super) parent_token: Option<String>,
     pub(super) on_listening: Option<fn(SocketAddr, bool)>,
 }
 
@@ -69,17 +72,35 @@ impl Settings {
                 format!("{source} has no effect in a node that runs inside another program")
             }));
         }
+        let is_embedded = overrides.is_embedded;
         let file = SettingsFile::of(overrides, &loaded);
         let values = loaded.settings?;
         let warnings = loaded.warnings;
-        Ok(Self {
+        let mut settings = Self {
             values,
             file,
             warnings,
             metrics: None,
             is_for_own_user: false,
+            parent_token: None,
             on_listening: None,
-        })
+        };
+        if is_embedded {
+            settings.embed(None);
+        }
+        Ok(settings)
+    }
+
+    /// For the node of one program. Each port that nothing else protects refuses other users.
+    /// `token` admits that program even after it has changed its user, as servers do.
+    #[doc(hidden)]
+    pub fn embed(&mut self, token: Option<&str>) {
+        let Values { security, node, .. } = &mut self.values;
+        self.is_for_own_user = security.access_file.is_none() && !security.is_insecure;
+        self.parent_token = token.map(|token| hex_digest(token.as_bytes()));
+        if let Some(cluster) = &mut node.cluster {
+            cluster.is_for_own_user = cluster.is_unprotected();
+        }
     }
 
     #[doc(hidden)]

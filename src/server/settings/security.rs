@@ -22,6 +22,8 @@ pub struct Security {
     /// The callers and their roles. `None` if all may do everything.
     pub access_file: Option<PathBuf>,
     pub(crate) origins: AllowedOrigins,
+    /// Whether all who reach the node are trusted.
+    pub(crate) is_insecure: bool,
 }
 
 impl Reader {
@@ -64,7 +66,8 @@ impl Reader {
         if let Some(cluster) = cluster {
             cluster.tls = tls.clone().map(|files| PeerTls { files, name: peer_name });
             cluster.peer_key_dir = key_dir;
-            if tls.is_none() && cluster.peer_key_dir.is_none() {
+            cluster.insecure = is_insecure;
+            if cluster.is_unprotected() {
                 exposed.push((
                     PEER_LISTEN.key,
                     cluster.listen,
@@ -77,6 +80,6 @@ impl Reader {
             let setting = self.source(key);
             self.problems.push(SettingsProblem::Exposed { setting, address, needed });
         }
-        Some(Security { tls, access_file, origins })
+        Some(Security { tls, access_file, origins, is_insecure })
     }
 }

@@ -413,7 +413,8 @@ settings! {
             default_text: "none",
             example: r#"["https://admin.example.com"]"#,
         }
-        /// Set it only if all machines that can reach the node are trusted.
+        /// Set it only if all machines that can reach the node are trusted. It also opens an
+        /// embedded node to the other users of its machine.
         INSECURE: bool = SWITCH {
             name: "insecure",
             help: "Let other machines reach this node without TLS and roles",

@@ -20,6 +20,7 @@ mod local;
 mod misuse;
 mod node;
 mod operator_scopes;
+mod other_users;
 mod precedence;
 mod scopes;
 mod secrets;

@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import errno
 import os
+import secrets
 import selectors
 import socket
+from collections import ChainMap
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import IO
 
 from ._base.log import ClientLog
 from ._base.spelling import variable
 from ._sessions.readiness import CHECK_SECONDS, why_not_ready
-from ._started.nodes import OwnNode, settings_as_flags
+from ._started.nodes import OwnNode, private_flags
 from ._started.process_end import add_node, remove_node
 from .credentials import Credentials
 from .errors import Unavailable
@@ -50,7 +53,11 @@ class EmbeddedNode(OwnNode):
             settings = {name: value for name, value in settings.items() if name != "listen"}
         early = [] if waits else ["--announce-early"]
         storage = ["--default-data"] if has_default_data else []
-        super().__init__([*settings_as_flags(settings), *early, *storage], os.environ)
+        given = Credentials.from_environment()
+        self.credentials = replace(given, token=given.token or secrets.token_hex())
+        """With these, the node serves this process and its forks even after a change of user."""
+        private = private_flags({**settings, "parent_token": self.credentials.token})
+        super().__init__([*early, *storage], ChainMap(private, os.environ))
         self._without_port = self._command
 
     def _start(self) -> None:

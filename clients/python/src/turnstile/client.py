@@ -158,7 +158,7 @@ class Turnstile(BlockingThrottling):
         if is_alone:
             log.warn("no peers", NO_PEERS)
         handle = SessionHandle(
-            [node.name], logger=logger, own_node=node, ids=ids, max_waiting=max_waiting
+            [node.name], node.credentials, logger, own_node=node, ids=ids, max_waiting=max_waiting
         )
         add_embedded(handle)
         return cls._with_handle(handle)

@@ -22,6 +22,8 @@ export interface NodeProcessOptions {
   readonly binary: string;
   /** The flags of `turnstile node`. */
   readonly flags: readonly string[];
+  /** Further flags, which stay off the command line, because every user can read that. */
+  readonly privateFlags?: readonly string[];
   readonly env: NodeJS.ProcessEnv;
   /** Whether its log goes to the standard error of this process. Otherwise, errors have its end. */
   readonly logs: boolean;
@@ -39,12 +41,12 @@ export async function startNodeProcess(options: NodeProcessOptions): Promise<Nod
 }
 
 async function start(options: NodeProcessOptions): Promise<NodeProcess> {
-  const { binary, flags, env, logs, timeoutSeconds } = options;
+  const { binary, flags, privateFlags = [], env, logs, timeoutSeconds } = options;
   // The node stops when its standard input ends, which happens however this process ends. In a
   // group of its own, it gets no Ctrl-C.
   const child = spawn(binary, ["node", ...flags, "--until-input-ends"], {
     stdio: ["pipe", "pipe", logs ? "inherit" : "pipe"],
-    env,
+    env: { ...env, _TURNSTILE_ARGUMENTS: JSON.stringify(privateFlags) },
     detached: true,
   });
   try {

@@ -23,7 +23,7 @@ use tokio::sync::watch;
 
 use super::error::StorageError;
 use super::small_file::{self, SmallFile};
-use super::{format_file, migration, retirement};
+use super::{files, format_file, migration, retirement};
 use crate::clock::Clock;
 use crate::engine::base::format::Format;
 use crate::engine::model::grant::ClusterId;
@@ -106,6 +106,10 @@ impl DataDir {
         refuse_foreign(&path)?;
         refuse_unknown_format(&path)?;
         let lock = lock(&path)?;
+        // Some file systems have no modes, and the log is more important than they are.
+        if let Err(error) = files::make_private(&path) {
+            events::warn!(%error, path = %path.display(), "other users may be able to read the log");
+        }
         retirement::complete(&path)?;
         migration::migrate(&path, expected_node)?;
         let format = Mutex::new(format_file::check(&path)?);
@@ -287,7 +291,7 @@ fn lock(directory: &Path) -> Result<File, StorageError> {
     let path = directory.join(LOCK);
     let mut options = OpenOptions::new();
     options.write(true).create(true).truncate(false);
-    let file = options.open(&path).map_err(StorageError::io("create", &path))?;
+    let file = files::open(&path, &options).map_err(StorageError::io("create", &path))?;
     match file.try_lock() {
         Ok(()) => Ok(file),
         Err(TryLockError::WouldBlock) => Err(StorageError::Locked { path: directory.to_owned() }),

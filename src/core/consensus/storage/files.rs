@@ -1,16 +1,21 @@
-//! Opens files, with retries while the system is short of resources.
+//! Opens files, with retries while the system is short of resources. Only the node's user can read
+//! them, whoever else may enter their directory.
 
-use std::fs::{File, OpenOptions};
+use std::fs::{self, File, OpenOptions, Permissions};
 use std::io;
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _};
 use std::path::Path;
 use std::time::Duration;
 
 use rustix::io::Errno;
+use rustix::process::geteuid;
 
 use crate::clock;
 use crate::events;
 
 const RETRY_DELAY: Duration = Duration::from_millis(100);
+
+const OF_THE_GROUP_AND_OTHERS: u32 = 0o077;
 
 /// Opens a file. Retries without limit after transient errors, such as too many open files, because
 /// nothing was written yet.
@@ -18,7 +23,25 @@ const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// # Errors
 /// Fails on any error that is not transient.
 pub(super) fn open(path: &Path, options: &OpenOptions) -> io::Result<File> {
-    retry_transient(path, || options.open(path))
+    retry_transient(path, || options.clone().mode(0o600).open(path))
+}
+
+/// Takes all rights to this user's entries of `directory` from other users. An earlier release or
+/// a restored backup may have left them readable.
+///
+/// # Errors
+/// If the directory cannot be listed, or a mode cannot be changed.
+pub(super) fn make_private(directory: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(directory)? {
+        let entry = entry?;
+        let found = entry.metadata()?;
+        let is_open = found.mode() & OF_THE_GROUP_AND_OTHERS != 0;
+        if is_open && found.uid() == geteuid().as_raw() && !found.is_symlink() {
+            let private = Permissions::from_mode(found.mode() & !OF_THE_GROUP_AND_OTHERS);
+            fs::set_permissions(entry.path(), private)?;
+        }
+    }
+    Ok(())
 }
 
 /// Opens a file for reading.

@@ -75,6 +75,8 @@ pub struct AccessControl {
     pub(crate) origins: AllowedOrigins,
     /// The name in the certificates of nodes.
     pub(crate) peer_name: Option<String>,
+    /// The digest of the token of the program that has started this node.
+    pub(crate) parent_token: Option<String>,
 }
 
 /// The gate in front of one route.
@@ -118,6 +120,15 @@ impl AccessControl {
 }
 
 impl Guard {
+    fn is_of_other_user(&self, request: &Request) -> bool {
+        let is_of_parent = || {
+            let digest = token(request.headers(), self.is_forwarded).map(hex_digest);
+            digest.is_some() && digest == self.access_control.parent_token
+        };
+        request.extensions().get().is_some_and(|arrival: &Arrival| arrival.is_of_other_user)
+            && !is_of_parent()
+    }
+
     /// Returns the caller of a request, or `None` if all callers may make it.
     fn authorize(
         &self,
@@ -128,7 +139,7 @@ impl Guard {
         if needed == Needed::Nothing || self.access_control.is_diagnosis_by_node(request) {
             return Ok(None);
         }
-        if request.extensions().get().is_some_and(|arrival: &Arrival| arrival.is_of_other_user) {
+        if self.is_of_other_user(request) {
             return Err(Problem::other_user());
         }
         let Some((access, callers)) = self.access_control.access.as_ref().zip(callers) else {

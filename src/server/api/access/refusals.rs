@@ -27,8 +27,8 @@ impl Problem {
     }
 
     pub(super) fn other_user() -> Self {
-        let message =
-            "this node serves the programs of another user: `turnstile local` finds yours";
+        let message = "this node serves only the user who has started it: run this as that user, or use a \
+             node of your own, which `turnstile local` finds";
         Self::new(ProblemKind::Forbidden, "OTHER_USER", message.to_owned())
     }
 

@@ -242,8 +242,11 @@ class OwnNode:
                     pipe.close()
 
 
-def settings_as_flags(settings: Mapping[str, object]) -> list[str]:
-    """The settings of ``turnstile node``, such as ``expect=3``, as its flags."""
+def private_flags(settings: Mapping[str, object]) -> dict[str, str]:
+    """The variable that gives ``turnstile node`` these settings, such as ``expect=3``, as flags.
+
+    Every user of the machine can read a command line, and a setting may have a password.
+    """
 
     def text(value: object) -> str:
         if isinstance(value, bool):
@@ -252,7 +255,8 @@ def settings_as_flags(settings: Mapping[str, object]) -> list[str]:
             return ",".join(map(str, value))
         return str(value)
 
-    return [f"--{name.replace('_', '-')}={text(value)}" for name, value in settings.items()]
+    flags = [f"--{name.replace('_', '-')}={text(value)}" for name, value in settings.items()]
+    return {"_TURNSTILE_ARGUMENTS": json.dumps(flags)}
 
 
 @atexit.register
