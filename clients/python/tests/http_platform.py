@@ -74,10 +74,6 @@ class Httpx:
     adaptor: object
     is_async: bool
 
-    @property
-    def timeout_error(self):
-        return self.library.PoolTimeout
-
     def plain(self, **options):
         kind = self.library.AsyncHTTPTransport if self.is_async else self.library.HTTPTransport
         return kind(**options)
@@ -86,6 +82,11 @@ class Httpx:
         if self.is_async:
             return self.adaptor.AsyncThrottlingTransport(client.aio, connection, *inner, **options)
         return self.adaptor.ThrottlingTransport(client, connection, *inner, **options)
+
+    def client(self, client, connection, **options):
+        if self.is_async:
+            return self.adaptor.AsyncThrottlingClient(client.aio, connection, **options)
+        return self.adaptor.ThrottlingClient(client, connection, **options)
 
     def send(self, settings, url, method="GET", **request):
         async def send_async():
@@ -104,8 +105,6 @@ class Httpx:
 
 class Requests:
     """Makes one request with a new session."""
-
-    timeout_error = requests.ConnectTimeout
 
     def call(self, client, connection, url, options=None, method="GET", **request):
         with requests.Session() as session:

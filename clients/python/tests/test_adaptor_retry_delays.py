@@ -31,13 +31,13 @@ def refusal(after="40", status=429):
     return Answer(status, {"retry-after": after})
 
 
-def get(client, platform, retry=ONCE, connection=None, timeout=None, **options):
+def get(client, platform, retry=ONCE, connection=None, **options):
     options["max_retries"] = retry
     connection = connection or hourly("a")
-    return Requests().call(client, connection, platform.url, options, timeout=timeout)
+    return Requests().call(client, connection, platform.url, options)
 
 
-@pytest.mark.parametrize("bound", [{}, {"timeout": 30}, {"max_wait": 0}, {"max_wait": 30}])
+@pytest.mark.parametrize("bound", [{}, {"max_wait": 0}, {"max_wait": 30}])
 def test_the_delay_passes_in_the_queue_and_counts_towards_no_bound(platform, sleeps, bound):
     fake = FakeTurnstile()
     platform.answers.append(refusal())
@@ -124,13 +124,10 @@ def test_a_header_that_urllib3_cannot_read_fails_as_without_the_adaptor(platform
     assert isinstance(raised.value.args[0], InvalidHeader)
 
 
-@pytest.mark.parametrize(
-    ("bound", "error"), [({"timeout": 30}, requests.ConnectTimeout), ({"max_wait": 30}, NotNow)]
-)
-def test_the_bounds_apply_to_the_wait_after_the_delay(platform, sleeps, bound, error):
+def test_the_longest_wait_applies_after_the_delay(platform, sleeps):
     platform.answers.append(refusal())
-    with pytest.raises(error):
-        get(FakeTurnstile(), platform, connection=hourly("a", 1), **bound)
+    with pytest.raises(NotNow):
+        get(FakeTurnstile(), platform, connection=hourly("a", 1), max_wait=30)
     assert len(platform.seen) == 1
 
 

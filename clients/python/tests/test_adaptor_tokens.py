@@ -256,10 +256,10 @@ def test_an_sdk_raises_its_own_errors(sdk, client, platform, name):
     platform.answers.append(Answer(429, body={"error": {"message": "Please try again in 5m."}}))
     http = httpx2.Client(transport=ThrottlingTransport(client, hourly(name)))
     settings = {"api_key": "none", "base_url": platform.url, "max_retries": 0}
-    with sdk.blocking(http_client=http, **settings) as api:
-        with pytest.raises(sdk.module.RateLimitError, match="try again in 5m"):
-            sdk.create(api)
-        with pytest.raises(sdk.module.APITimeoutError):
-            sdk.create(api, timeout=0.05)
+    with (
+        sdk.blocking(http_client=http, **settings) as api,
+        pytest.raises(sdk.module.RateLimitError, match="try again in 5m"),
+    ):
+        sdk.create(api)
     assert pause_of(client, hourly(name)) > 200
     assert len(platform.seen) == 1

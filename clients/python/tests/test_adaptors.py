@@ -1,4 +1,4 @@
-"""The adaptors for HTTP libraries wait for their slots, and stop waiting as their library does."""
+"""The adaptors wait for their slots, until their longest wait or a cancellation."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import httpx2
 import pytest
 import requests
 from harness import PATIENCE, labels, until, wait_until
-from urllib3 import Retry, Timeout
+from urllib3 import Retry
 
 from turnstile import Connection, InvalidInput, NotNow, RateLimit
 from turnstile.adaptors.httpx import AsyncThrottlingTransport, ThrottlingTransport
@@ -43,18 +43,6 @@ def test_a_request_without_a_connection_needs_no_node(library, platform):
     )
 
 
-@each_library
-def test_a_timeout_ends_the_wait_and_nothing_is_sent(library, client, platform, name):
-    connection = hourly(name, 1)
-    held = client.acquire(connection)
-    with pytest.raises(library.timeout_error, match="no room within the timeout of") as caught:
-        library.call(client, connection, platform.url, method="POST", timeout=0.05)
-    assert caught.value.request.method == "POST"
-    held.give_back()
-    client.acquire(connection, timeout=PATIENCE).done()
-    assert platform.seen == []
-
-
 @pytest.mark.parametrize("library", ASYNC.values(), ids=ASYNC)
 def test_cancelling_a_task_ends_the_wait_and_nothing_is_sent(library, client, platform, name):
     async def cancel():
@@ -73,71 +61,18 @@ def test_cancelling_a_task_ends_the_wait_and_nothing_is_sent(library, client, pl
     assert platform.seen == []
 
 
-def waited(library, platform, options=None, **request):
-    """How long a request waits by the clock of a fake, if its turn is in 100 s."""
-    fake = FakeTurnstile()
-    fake.penalize(hourly("a"), 100)
-    try:
-        library.call(fake, hourly("a"), platform.url, options, **request)
-    except library.timeout_error:
-        assert platform.seen == []
-    return fake.clock.now
-
-
 @each_library
-def test_only_a_timeout_of_the_program_ends_the_wait(library, platform):
-    assert waited(library, platform, timeout=5.0) == 5
-    assert waited(library, platform) == 100
-    assert waited(library, platform, timeout=None) == 100
-
-
-WAITING = {"timeout_ends_wait": False}
-
-
-@each_library
-def test_without_timeout_ends_wait_each_request_waits_for_its_turn(library, platform):
-    fake = FakeTurnstile()
-    fake.acquire(hourly("a", 1)).done()
-    platform.answers.append(Answer(307, {"location": "/b"}))
-    assert library.call(fake, hourly("a", 1), platform.url, WAITING, timeout=60).status_code == 200
-    assert fake.clock.now == 7200
-
-
-def test_without_timeout_ends_wait_a_retry_waits_for_its_turn(platform):
-    fake, options = FakeTurnstile(), {"max_retries": Retry(1, status_forcelist=[500]), **WAITING}
-    platform.answers.append(Answer(500))
-    response = Requests().call(fake, hourly("a", 1), platform.url, options, timeout=Timeout(60))
-    assert (response.status_code, fake.clock.now) == (200, 3600)
-
-
-@each_library
-def test_without_timeout_ends_wait_the_timeout_begins_after_the_wait_at_a_node(
-    library, client, name
-):
+def test_a_timeout_begins_after_the_wait(library, client, name):
     blocker = client.acquire(hourly(name, 1))
     with socket.create_server(("127.0.0.1", 0)) as silent, ThreadPoolExecutor() as pool:
         url = f"http://127.0.0.1:{silent.getsockname()[1]}"
-        call = pool.submit(library.call, client, hourly(name, 1), url, WAITING, timeout=0.01)
+        call = pool.submit(library.call, client, hourly(name, 1), url, timeout=0.01)
         wait_until(lambda: call.done() or labels(client.nodes[0], f"test/{name}"))
         assert not wait([call], 0.1).done
         blocker.give_back()
         error = call.exception()
     assert type(error).__name__.endswith("Timeout")
-    assert "no room" not in str(error)
     assert client.try_acquire(hourly(name, 1)) is None
-
-
-@each_httpx
-def test_the_pool_timeout_of_httpx_applies(library, platform):
-    timeout = library.library.Timeout
-    assert waited(library, platform, timeout=timeout(30, pool=7)) == 7
-    assert waited(library, platform, timeout=timeout(30, pool=0)) == 0
-    assert waited(library, platform, timeout=timeout(30, pool=None)) == 100
-
-
-@pytest.mark.parametrize("timeout", [(3, 20), (20, None), Timeout(total=20), Timeout(read=20)])
-def test_the_longer_timeout_of_requests_applies(platform, timeout):
-    assert waited(Requests(), platform, timeout=timeout) == 20
 
 
 @each_library
@@ -150,24 +85,10 @@ def test_a_wait_above_the_longest_one_fails_immediately(library, client, platfor
 
 
 @each_library
-@pytest.mark.parametrize(
-    "options", [{"max_wait": -1}, {"max_pause": None}, {"tokens": True}, {"timeout_ends_wait": 0}]
-)
+@pytest.mark.parametrize("options", [{"max_wait": -1}, {"max_pause": None}, {"tokens": True}])
 def test_a_wrong_option_is_named(library, platform, options):
     with pytest.raises(InvalidInput, match=f"^{next(iter(options))}: is "):
         library.call(FakeTurnstile(), hourly("a"), platform.url, options)
-
-
-@each_library
-def test_each_redirect_takes_a_slot(library, client, platform, name):
-    platform.answers += [Answer(307, {"location": "/b"}), Answer(303, {"location": "/c"})]
-    library.call(client, hourly(name), f"{platform.url}/a", method="POST", json=1)
-    assert [(seen.method, seen.target, seen.body) for seen in platform.seen] == [
-        ("POST", "/a", b"1"),
-        ("POST", "/b", b"1"),
-        ("GET", "/c", b""),
-    ]
-    check_used(client, hourly(name), 3)
 
 
 def test_each_retry_of_urllib3_takes_a_slot(client, platform, name):
@@ -182,11 +103,11 @@ def test_each_retry_of_urllib3_takes_a_slot(client, platform, name):
 
 
 @pytest.mark.parametrize("first", [Answer(500), Answer(0)])
-def test_a_timeout_ends_the_wait_of_a_retry(platform, first):
+def test_the_longest_wait_ends_the_wait_of_a_retry(platform, first):
     platform.answers.append(first)
-    retry = {"max_retries": Retry(5, status_forcelist=[500])}
-    with pytest.raises(requests.ConnectTimeout):
-        Requests().call(FakeTurnstile(), hourly("a", 1), platform.url, retry, timeout=30)
+    retry = {"max_retries": Retry(5, status_forcelist=[500]), "max_wait": 30}
+    with pytest.raises(NotNow):
+        Requests().call(FakeTurnstile(), hourly("a", 1), platform.url, retry)
     assert len(platform.seen) == 1
 
 

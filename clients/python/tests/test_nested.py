@@ -306,8 +306,6 @@ def test_a_request_fails_while_its_thread_reads_another_response(either, name, p
 
     with pytest.raises(NestedCall, match="request whose response is open") as raised:
         asyncio.run(nest_async()) if getattr(library, "is_async", False) else nest()
-    assert isinstance(raised.value, library.timeout_error)
-    assert raised.value.request.method == "GET"
     assert str(pickle.loads(pickle.dumps(raised.value))) == str(raised.value)
 
 

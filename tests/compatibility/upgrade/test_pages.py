@@ -182,7 +182,9 @@ def test_a_python_block_runs(
 ) -> None:
     (tmp_path / "old_limiter.py").write_text("def schedule(call): return call()")
     program = tmp_path / "program.py"
-    program.write_text(PYTHON_CONTEXTS.get(name, "BLOCK").replace("BLOCK", PYTHON[name]))
+    # The changelog's upgrade step: delete this option.
+    code = PYTHON[name].replace(", timeout_ends_wait=False", "")
+    program.write_text(PYTHON_CONTEXTS.get(name, "BLOCK").replace("BLOCK", code))
     run_block(name, program, platform, variables)
 
 

@@ -18,7 +18,7 @@ from urllib3 import Retry
 import turnstile.adaptors.httpx
 import turnstile.adaptors.httpx2
 from turnstile import BlockingThrottling, Connection
-from turnstile.adaptors.requests import ThrottlingAdapter
+from turnstile.adaptors.requests import ThrottlingAdapter, ThrottlingSession
 
 from ..http_answers import Answer, events
 from .programs import CUSTOMERS, key
@@ -33,32 +33,37 @@ class Http:
 
     client: BlockingThrottling | None = None
     connection: Connection | None = None
+    way: str = "client"
+    """Whether the adaptor is the library's ``client``, or its ``transport``."""
 
     def blocking(self, library=httpx, **options):
-        transport = library.HTTPTransport(verify=False)
-        if self.client is not None:
-            adaptor = _ADAPTORS[library].ThrottlingTransport
-            transport = adaptor(self.client, self.connection, transport)
-        return library.Client(transport=transport, timeout=self._timeout(library), **options)
+        return self._httpx(library, "", self.client, options)
 
     def asynchronous(self, library=httpx, **options):
-        transport = library.AsyncHTTPTransport(verify=False)
-        if self.client is not None:
-            adaptor = _ADAPTORS[library].AsyncThrottlingTransport
-            transport = adaptor(self.client.aio, self.connection, transport)
-        return library.AsyncClient(transport=transport, timeout=self._timeout(library), **options)
+        return self._httpx(library, "Async", self.client and self.client.aio, options)
 
-    def session(self, **options):
-        session = requests.Session()
+    def session(self, kind=requests.Session, **options):
+        session, adapter = kind(), HTTPAdapter(**options)
+        if self.client is not None and self.way == "client":
+            session = type("Session", (ThrottlingSession, kind), {})(self.client, self.connection)
+        elif self.client is not None:
+            adapter = ThrottlingAdapter(self.client, self.connection, **options)
         session.trust_env = False
-        if self.client is None:
-            session.mount("http://", HTTPAdapter(**options))
-        else:
-            session.mount("http://", ThrottlingAdapter(self.client, self.connection, **options))
+        session.mount("http://", adapter)
         return session
 
-    def _timeout(self, library):
-        return library.Timeout(PATIENCE, pool=None)
+    def _httpx(self, library, prefix, client, options):
+        # Loading the certificates would take most of the time.
+        options |= {"verify": False, "trust_env": False, "timeout": PATIENCE}
+        adaptors = _ADAPTORS[library]
+        if client is not None and self.way == "client":
+            create = getattr(adaptors, f"{prefix}ThrottlingClient")
+            return create(client, self.connection, **options)
+        if client is not None:
+            inner = getattr(library, f"{prefix}HTTPTransport")(verify=False)
+            create = getattr(adaptors, f"{prefix}ThrottlingTransport")
+            options["transport"] = create(client, self.connection, inner)
+        return getattr(library, f"{prefix}Client")(**options)
 
 
 class Moody:

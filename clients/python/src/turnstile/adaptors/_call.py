@@ -6,32 +6,20 @@ Must not: know a library.
 from __future__ import annotations
 
 import logging
-import threading
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import asdict, dataclass
-from functools import cache, partial
-from typing import Any, TypeAlias, TypeVar
+from typing import Any
 
 from .. import _check
 from .._base.threads import is_session_thread
 from .._base.time import monotonic
 from .._holds.end import wait_written, written
 from .._holds.lease import CancelOnLoss, Lease
-from .._jobs.job import scoped
-from ..connection import Connection, ConnectionLike
-from ..errors import (
-    BoundReached,
-    DeadlineExceeded,
-    InvalidInput,
-    NestedCall,
-    NotNow,
-    NotOpen,
-    TurnstileError,
-    Unavailable,
-)
+from ..connection import Connection
+from ..errors import BoundReached, InvalidInput, NotNow, NotOpen, TurnstileError, Unavailable
 from ..permit import AsyncPermit, BasePermit, Permit, TokenCount, report_start
 from ..throttling import AsyncThrottling, BlockingThrottling
 from ._refusal import read_refusal
@@ -45,31 +33,12 @@ from ._tokens import (
     uses_tokens,
 )
 
-R = TypeVar("R")
-
-ConnectionOf: TypeAlias = "ConnectionLike | Callable[[R], ConnectionLike | None]"
-"""The connection of all requests, or a function that returns that of a request. For ``None``, the
-request is sent immediately.
-"""
-
 DEFAULT_MAX_PAUSE = 3600.0
 
 _FIRST_NAP_SECONDS = 0.05
 """After a slot that came too early, the time until the next request. It doubles each time."""
 
-_UNAUTHORIZED = 401
-_LONG_WAIT_SECONDS = 1.0
-"""No credential expires within a shorter wait."""
-
 _log = logging.getLogger("turnstile")
-_expiry_warning = threading.Semaphore()
-"""Taken by the one warning of the process."""
-
-
-def connection_for(connection_of: ConnectionOf[R], request: R) -> Connection | None:
-    """The connection of a request, with the scopes of the running job."""
-    connection = connection_of(request) if callable(connection_of) else connection_of
-    return None if connection is None else scoped(connection)
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,14 +48,10 @@ class Options:
     max_wait: float | None
     max_pause: float
     tokens: Accounting | None
-    timeout_ends_wait: bool
-    signs: bool = False
-    """Whether requests are signed after their wait."""
 
     def __post_init__(self) -> None:
         _check.optional_seconds("max_wait", self.max_wait, 0, _check.MAX_WAIT_SECONDS)
         _check.seconds("max_pause", self.max_pause, 0, _check.MAX_PAUSE_SECONDS)
-        _check.boolean("timeout_ends_wait", self.timeout_ends_wait)
         if self.tokens is not None:
             _check.one_of("tokens", self.tokens, ACCOUNTINGS)
 
@@ -100,10 +65,6 @@ class Outgoing:
     path: str
     body: bytes | str | None
     """``None`` if reading it would consume it."""
-    timeout: float | None
-    """The library's timeout that applies to the wait, in seconds."""
-    timeout_error: partial[Any]
-    """Creates the library's error for that timeout, from a message."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,34 +76,14 @@ class Pause:
     """By ``time.monotonic``. The pause began no earlier."""
 
 
-@cache
-def _nested_call_of(timeout_error: type) -> type[NestedCall]:
-    """A :class:`~turnstile.NestedCall` that is also the timeout error of a library. The request
-    could only end by its timeout, so the program's handler for that must apply.
-    """
-    # Pickle could not find this class by its name.
-    members = {"__module__": NestedCall.__module__, "__reduce__": lambda it: (NestedCall, it.args)}
-    return type(NestedCall.__name__, (timeout_error, NestedCall), members)
-
-
-def _warn_of_expiry(waited: float) -> None:
-    if waited >= _LONG_WAIT_SECONDS and _expiry_warning.acquire(blocking=False):
-        _log.warning(
-            "a request got 401 after it had waited for %.0f s. If its credential has expired "
-            "meanwhile, pass auth to the adaptor, which applies it after the wait",
-            waited,
-        )
-
-
-class _BaseCall(ABC):
+class BaseCall(ABC):
     """What :class:`Call` and :class:`AsyncCall` decide without waiting."""
 
     def __init__(self, options: Options, connection: Connection, request: Outgoing) -> None:
         self._options = options
-        self._connection = connection
+        self.connection = connection
         self._request = request
         self._permit: BasePermit | None = None
-        self._timeout = request.timeout if options.timeout_ends_wait else None
         self._estimate: TokenCount | None = None
         self.meter: Meter | None = None
         """Reads the usage from the response, if the request has an estimate to correct."""
@@ -171,6 +112,18 @@ class _BaseCall(ABC):
                 raise
             self._token_limits.append(limit)
             self._make_estimate()
+
+    def stands_for(self, connection: Connection, request: Outgoing) -> bool:
+        """Whether the slot of this call is what such a request would wait for."""
+        return connection == self.connection and (
+            self._estimate is None or request == self._request
+        )
+
+    def give_back(self) -> None:
+        """Returns the slot of an attempt that has sent nothing. Any thread may call this."""
+        permit, self._permit = self._permit, None
+        if permit is not None:
+            permit.give_back()
 
     @property
     def has_hold(self) -> bool:
@@ -228,8 +181,6 @@ class _BaseCall(ABC):
         """Ends an attempt that got a response. With a meter or a hold, its body ends it."""
         if self._permit is not None:
             self._permit._slot.mark_arrived()
-            if status == _UNAUTHORIZED and not self._options.signs:
-                _warn_of_expiry(self._permit.waited)
         if self._permit is not None and self._permit.wants_readings:
             self._permit.observe(status, headers, max_pause=self._options.max_pause)
         if self.meter is not None:
@@ -250,36 +201,12 @@ class _BaseCall(ABC):
         if permit is not None:
             permit._end_early()
 
-    @contextmanager
-    def _waiting(self, grace: float = 0) -> Iterator[dict[str, Any]]:
-        """Yields the options of an acquire, and raises the library's error for its timeout. The
-        first ``grace`` seconds count towards neither that timeout nor ``max_wait``.
-        """
-
-        def extended(bound: float | None) -> float | None:
-            return None if bound is None else min(bound + grace, _check.MAX_WAIT_SECONDS)
-
-        options: dict[str, Any] = {"max_wait": extended(self._options.max_wait)}
-        if self._estimate is not None:
-            options |= asdict(self._estimate)
-        timeout = self._timeout
-        allows_no_wait = timeout is not None and timeout < _check.SHORTEST_SECONDS
-        if allows_no_wait:
-            options["max_wait"] = extended(0)
-        elif timeout is not None:
-            options["timeout"] = extended(timeout)
-        try:
-            yield options
-        except NestedCall as error:
-            if timeout is None:
-                raise
-            create = self._request.timeout_error
-            raise _nested_call_of(create.func)(str(error), **create.keywords) from error
-        except (DeadlineExceeded, NotNow) as error:
-            if timeout is None or (isinstance(error, NotNow) and not allows_no_wait):
-                raise
-            message = f"{self._name} had no room within the timeout of {timeout:g} s"
-            raise self._request.timeout_error(message) from error
+    def _acquire_options(self, grace: float = 0) -> dict[str, Any]:
+        """The first ``grace`` seconds do not count towards ``max_wait``."""
+        options: dict[str, Any] = {} if self._estimate is None else asdict(self._estimate)
+        if self._options.max_wait is not None:
+            options["max_wait"] = min(self._options.max_wait + grace, _check.MAX_WAIT_SECONDS)
+        return options
 
     def _pause_for(self, status: int, headers: Mapping[str, str], body: bytes) -> dict[str, Any]:
         """The arguments of ``penalize`` for a response; empty if it pauses nothing."""
@@ -291,7 +218,7 @@ class _BaseCall(ABC):
             message = "the platform of %s asks for a pause of %.0f s; max_pause shortens it to %g s"
             _log.warning(message, self._name, refusal.seconds, max_pause)
         pause: dict[str, Any] = {"seconds": min(refusal.seconds, max_pause)}
-        scopes = self._connection.scopes
+        scopes = self.connection.scopes
         if scopes and refusal.callers == "app":
             pause["whole_connection"] = True
         elif scopes and refusal.callers == "account":
@@ -315,10 +242,10 @@ class _BaseCall(ABC):
 
     @property
     def _name(self) -> str:
-        return f"{self._connection.platform}/{self._connection.connection}"
+        return f"{self.connection.platform}/{self.connection.connection}"
 
 
-class Call(_BaseCall):
+class Call(BaseCall):
     """A request of a thread."""
 
     def __init__(
@@ -349,8 +276,8 @@ class Call(_BaseCall):
 
     def _acquire(self, grace: float) -> Permit:
         while True:
-            with self._learning_limits(), self._waiting(grace) as options:
-                return self._client.acquire(self._connection, **options)
+            with self._learning_limits():
+                return self._client.acquire(self.connection, **self._acquire_options(grace))
 
     def _acquire_after(self, delay: float, passed: float) -> Permit:
         """Returns a permit that was granted after the delay."""
@@ -381,7 +308,7 @@ class Call(_BaseCall):
         if pause := self._pause_for(status, headers, body):
             asked = Pause(pause.pop("seconds"), monotonic())
             with self._logging_failure("pause a connection that was refused"):
-                self._client.penalize(self._connection, asked.seconds, **pause)
+                self._client.penalize(self.connection, asked.seconds, **pause)
                 self.pause = asked
 
     def settle(self) -> None:
@@ -395,7 +322,7 @@ class Call(_BaseCall):
         wait_written(lease)
 
 
-class AsyncCall(_BaseCall):
+class AsyncCall(BaseCall):
     """Same as :class:`Call`, for asyncio."""
 
     def __init__(
@@ -419,14 +346,14 @@ class AsyncCall(_BaseCall):
 
     async def _acquire(self) -> AsyncPermit:
         while True:
-            with self._learning_limits(), self._waiting() as options:
-                return await self._client.acquire(self._connection, **options)
+            with self._learning_limits():
+                return await self._client.acquire(self.connection, **self._acquire_options())
 
     async def pause_if_refused(self, status: int, headers: Mapping[str, str], body: bytes) -> None:
         """Same as :meth:`Call.pause_if_refused`."""
         if pause := self._pause_for(status, headers, body):
             with self._logging_failure("pause a connection that was refused"):
-                await self._client.penalize(self._connection, pause.pop("seconds"), **pause)
+                await self._client.penalize(self.connection, pause.pop("seconds"), **pause)
 
     async def settle(self) -> None:
         """Same as :meth:`Call.settle`."""

@@ -116,9 +116,7 @@ def _is_known(library: Any) -> bool:
             found = [*mounts, http._transport, http._transport_for_url(url)]
             if found != [proxy] * 3 or not _is_proxy(proxy):
                 return False
-        return callable(library._utils.get_environment_proxies) and hasattr(
-            library._config.DEFAULT_TIMEOUT_CONFIG, "pool"
-        )
+        return callable(library._utils.get_environment_proxies)
     except (AttributeError, TypeError):
         return False
 

@@ -10,9 +10,6 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-ORIGIN = "turnstile.origin"
-"""The extension or hook with the origin of the first request in a chain of redirects."""
-
 
 def copy_of(request: Any) -> Any:
     """A copy of a request of httpx or ``requests``, with headers of its own."""
@@ -29,17 +26,20 @@ def detached(request: Any) -> Iterator[Any]:
 
     An inner transport may sign the copy or load its body. The request gets these changes
     afterwards, unless the program has changed it too. Its redirects inherit its extensions, so it
-    gets no new one but :data:`ORIGIN`.
+    gets no new one.
     """
     copied, before = copy_of(request), _state(request)
     copied.extensions = dict(request.extensions)
     try:
         yield copied
     finally:
-        if ORIGIN in copied.extensions:
-            request.extensions[ORIGIN] = copied.extensions[ORIGIN]
         if _state(copied) != before and _state(request) == before:
             vars(request).update(vars(copied), extensions=request.extensions)
+
+
+def is_unchanged(request: Any, copied: Any) -> bool:
+    """Whether a request of httpx still equals its copy."""
+    return _state(request) == _state(copied)
 
 
 def _state(request: Any) -> dict[str, object]:

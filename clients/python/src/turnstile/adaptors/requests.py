@@ -1,56 +1,141 @@
-"""An adapter for ``requests``.
+"""A session and an adapter for ``requests``.
 
->>> import requests
 >>> from turnstile import Turnstile
 >>> slack = {"platform": "slack", "connection": "acme",
 ...          "rateLimit": {"requestCount": 50, "windowSeconds": 60}}
->>> session = requests.Session()
->>> session.mount("https://slack.com/", ThrottlingAdapter(Turnstile(), slack))
+>>> session = ThrottlingSession(Turnstile(), slack)
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import suppress
 from contextvars import ContextVar
-from copy import copy, deepcopy
-from functools import partial
-from typing import Any
-from urllib.parse import urlsplit
+from copy import copy
+from typing import TYPE_CHECKING, Any, cast
 
-from requests import ConnectTimeout, PreparedRequest, Response
-from requests.adapters import HTTPAdapter
-from urllib3 import HTTPResponse, Retry, Timeout
+from requests import PreparedRequest, Request, RequestException, Response, Session
+from requests.adapters import BaseAdapter, HTTPAdapter
 
-from .._check import to_number
-from ..errors import WrongType
 from ..throttling import BlockingThrottling
-from ._call import DEFAULT_MAX_PAUSE, Call, ConnectionOf, Options, Outgoing, connection_for
-from ._refusal import may_refuse
-from ._request_copy import copy_of
-from ._signing import may_sign
+from ._call import DEFAULT_MAX_PAUSE, Options
+from ._gate import ConnectionOf, Gate, keeping_slots
+from ._requests_sending import outgoing, send_throttled
 from ._tokens import Accounting
-from ._urllib3 import ReadAhead, WaitFailed, hold_until_end, meter_stream, retry_with_slots
 
-_sending: ContextVar[tuple[ThrottlingAdapter, Retry] | None] = ContextVar("sending", default=None)
-"""The adapter that sends a request in this thread, and the retries of that request."""
+_at_call: ContextVar[tuple[Session, Session] | None] = ContextVar("turnstile_session", default=None)
+"""The session whose ``request`` runs, and a copy with its settings from before the wait."""
 
 
-class ThrottlingAdapter(HTTPAdapter):
-    """Sends each request of a session when its connection has room.
+class ThrottlingSession(Session):
+    """A ``requests.Session`` whose requests first wait until their connection has room.
 
     ``connection_of`` is the connection, or a function that returns that of a request, or ``None``
-    to send it immediately. ``options`` are those of ``requests.adapters.HTTPAdapter``. Each retry
-    of ``max_retries`` takes a slot, and waits for a pause in the queue instead of sleeping.
+    to send it immediately. The function gets a request before its ``auth`` has run, and again
+    afterwards. The session throttles each adapter that is mounted, and the retries of that adapter.
+
+    To throttle another kind of session, derive from both, with this class first. The other class
+    gets the remaining arguments.
 
     :param max_wait: longest acceptable wait, in seconds. A request fails with
         :class:`~turnstile.NotNow` as soon as its wait is known to be longer.
     :param max_pause: longest pause that a refusal or a reading can impose, in seconds.
     :param tokens: how the platform counts tokens: ``"openai"``, ``"azure"`` or ``"usage"``.
         Default: the first two at the hosts of these platforms, and otherwise ``"usage"``.
-    :param timeout_ends_wait: whether the timeout of a request ends its wait, with
-        ``ConnectTimeout``. Of a pair of timeouts, the longer one applies.
-    :param auth: as that of a session, but it applies after the wait, so that a token or a
-        signature cannot expire in the queue.
+    """
+
+    def __init__(
+        self,
+        client: BlockingThrottling,
+        connection_of: ConnectionOf[PreparedRequest],
+        /,
+        *args: Any,
+        max_wait: float | None = None,
+        max_pause: float = DEFAULT_MAX_PAUSE,
+        tokens: Accounting | None = None,
+        **options: Any,
+    ) -> None:
+        self._gate = Gate(client, connection_of, Options(max_wait, max_pause, tokens))
+        super().__init__(*args, **options)
+
+    def __getstate__(self) -> dict[str, Any]:
+        return {**cast("Any", super()).__getstate__(), "_gate": self._gate}
+
+    # Type checkers keep the library's signature.
+    if not TYPE_CHECKING:
+
+        def request(self, method: str, url: str, *args: Any, **options: Any) -> Response:
+            """Waits for a slot, and lets the library send the request."""
+            return self._request_in_slot(method, url, args, options)
+
+    def prepare_request(self, request: Request) -> PreparedRequest:
+        """Within ``request``, it waits after it has read all arguments, and before ``auth``."""
+        auth = self.auth if request.auth is None else request.auth
+        if callable(auth) and self._settings_at_call() is not self:
+            request = copy(request)
+            request.auth = self._after_wait(auth)
+        return super().prepare_request(request)
+
+    def merge_environment_settings(self, *args: Any, **options: Any) -> Any:
+        """Uses the settings from before the wait, after which they may be another customer's."""
+        merge = super(ThrottlingSession, self._settings_at_call()).merge_environment_settings
+        return merge(*args, **options)
+
+    def get_adapter(self, url: str) -> BaseAdapter:
+        """The adapter that is mounted for a URL, behind the limit."""
+        return cast("BaseAdapter", _Throttled(self._gate, super().get_adapter(url)))
+
+    def _request_in_slot(
+        self, method: str, url: str, args: tuple[Any, ...], options: dict[str, Any]
+    ) -> Response:
+        settings = object.__new__(type(self))
+        vars(settings).update(vars(self), proxies=copy(self.proxies))
+        options = {name: copy(it) if type(it) is dict else it for name, it in options.items()}
+        token = _at_call.set((self, settings))
+        try:
+            with keeping_slots():
+                send = super().request
+                # A class such as `OAuth2Session` adds its token before it prepares the request.
+                if getattr(send, "__func__", None) is not Session.request:
+                    self._wait_for_draft(method, url, options)
+                return send(method, url, *args, **options)
+        finally:
+            _at_call.reset(token)
+
+    def _settings_at_call(self) -> Any:
+        at_call = _at_call.get()
+        return at_call[1] if at_call is not None and at_call[0] is self else self
+
+    def _after_wait(self, auth: Callable[[PreparedRequest], Any]) -> Any:
+        def wait_and_authenticate(request: PreparedRequest) -> Any:
+            self._wait_for_slot(request)
+            return auth(request)
+
+        return wait_and_authenticate
+
+    def _wait_for_draft(self, method: str, url: str, options: dict[str, Any]) -> None:
+        """Waits for the slot of the request that the arguments describe, and consumes none."""
+        names = ("headers", "params", "data", "json")
+        parts = {name: options.get(name) for name in names}
+        parts = {name: part for name, part in parts.items() if not isinstance(part, Iterator)}
+        draft = None
+        # The other class may complete the URL, or else it raises the error itself.
+        with suppress(RequestException):
+            draft = Session.prepare_request(self, Request(method, url, auth=_no_auth, **parts))
+        if draft is not None:
+            self._wait_for_slot(draft)
+
+    def _wait_for_slot(self, request: PreparedRequest) -> None:
+        if connection := self._gate.connection_for(request):
+            self._gate.enter_early(connection, outgoing(request))
+
+
+class ThrottlingAdapter(HTTPAdapter):
+    """Sends each request of a session when its connection has room.
+
+    The session has applied its ``auth`` by then. :class:`ThrottlingSession` waits before that, and
+    has the same arguments. ``options`` are those of ``requests.adapters.HTTPAdapter``. Each retry
+    of ``max_retries`` takes a slot, and waits for a pause in the queue instead of sleeping.
     """
 
     def __init__(
@@ -61,120 +146,50 @@ class ThrottlingAdapter(HTTPAdapter):
         max_wait: float | None = None,
         max_pause: float = DEFAULT_MAX_PAUSE,
         tokens: Accounting | None = None,
-        timeout_ends_wait: bool = True,
-        auth: Callable[[PreparedRequest], PreparedRequest] | tuple[str, str] | None = None,
         **options: Any,
     ) -> None:
-        if not (auth is None or callable(auth) or isinstance(auth, tuple)):
-            # The value may be a secret.
-            rule = "must be an AuthBase, a function of the request, or a pair"
-            raise WrongType("auth", f"is a {type(auth).__name__}: {rule}")
-        self._auth = auth
-        self._options = Options(max_wait, max_pause, tokens, timeout_ends_wait, auth is not None)
+        self._gate = Gate(client, connection_of, Options(max_wait, max_pause, tokens))
         super().__init__(**options)
-        self._client = client
-        self._connection_of = connection_of
 
     def __getstate__(self) -> dict[str, Any]:
-        names = (*self.__attrs__, "_auth", "_options", "_client", "_connection_of")
-        return {name: getattr(self, name, None) for name in names}
-
-    def __deepcopy__(self, memo: dict[int, Any]) -> ThrottlingAdapter:
-        # The copy shares the client, because a copy of a fake would have limits of its own.
-        memo.setdefault(id(self._client), self._client)
-        copied = memo[id(self)] = copy(self)
-        for name, value in deepcopy(self.__getstate__(), memo).items():
-            setattr(copied, name, value)
-        return copied
-
-    @property
-    def max_retries(self) -> Retry:
-        """The rules for retries. ``HTTPAdapter.send`` gets a copy that belongs to its request."""
-        sending = _sending.get()
-        return sending[1] if sending is not None and sending[0] is self else self._max_retries
-
-    @max_retries.setter
-    def max_retries(self, retries: Retry) -> None:
-        self._max_retries = retries
+        return {**cast("Any", super()).__getstate__(), "_gate": self._gate}
 
     def send(self, request: PreparedRequest, *args: Any, **options: Any) -> Response:
         """Waits for a slot, and sends the request."""
-        connection = connection_for(self._connection_of, request)
-        if connection is None:
-            return super().send(self._signed(request), *args, **options)
-        timeout = args[1] if len(args) > 1 else options.get("timeout")
-        call = Call(self._client, self._options, connection, _outgoing(request, timeout))
-        retry = retry_with_slots(Retry.from_int(self._max_retries, redirect=False), call)
-        copied = copy_of(request)
-        if options.get("proxies"):
-            options["proxies"] = dict(options["proxies"])
-        call.wait()
-        # Subclasses and mocks add to the request, so they get the program's own if it is unchanged.
-        sent = request if vars(request) == vars(copied) else copied
-        token = _sending.set((self, retry))
-        try:
-            response = super().send(self._signed(sent), *args, **options)
-        except WaitFailed as failed:
-            raise failed.error from failed.error.__cause__
-        except BaseException as error:
-            call.on_error(error)
-            raise
-        finally:
-            _sending.reset(token)
-        if sent is copied or self._auth is not None:
-            response.request = request
-        try:
-            _read(response, call, sent.method)
-        except BaseException:
-            response.close()
-            raise
-        call.on_return()
+        response = send_throttled(self._gate, self, _send_by_next_class, request, args, options)
+        response.connection = self
         return response
 
-    def _signed(self, request: PreparedRequest) -> PreparedRequest:
-        """Signs a copy, because a redirect or a second send would inherit the signature."""
-        if self._auth is None or not may_sign(request.url or "", request.hooks):
-            return request
-        signed: PreparedRequest = copy_of(request)
-        signed.prepare_auth(self._auth)
-        return signed
+
+class _Throttled:
+    """An adapter behind a gate. It has the attributes of that adapter."""
+
+    _gate: Gate
+    _adapter: BaseAdapter
+
+    def __init__(self, gate: Gate, adapter: BaseAdapter) -> None:
+        vars(self).update(_gate=gate, _adapter=adapter)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(object.__getattribute__(self, "_adapter"), name)
+
+    def __setattr__(self, name: str, value: object) -> None:
+        setattr(self._adapter, name, value)
+
+    def send(self, request: PreparedRequest, *args: Any, **options: Any) -> Response:
+        response = send_throttled(self._gate, self._adapter, _send, request, args, options)
+        # The answer to a challenge is sent through it.
+        response.connection = cast("HTTPAdapter", self)
+        return response
 
 
-def _outgoing(request: PreparedRequest, timeout: object) -> Outgoing:
-    body = (request.body or b"") if isinstance(request.body, (bytes, str, type(None))) else None
-    error = partial(ConnectTimeout, request=request)
-    path = request.path_url.partition("?")[0]
-    host = urlsplit(request.url or "").hostname or ""
-    return Outgoing(request.method or "", host, path, body, _longest(timeout), error)
+def _send(adapter: BaseAdapter, *args: Any, **options: Any) -> Response:
+    return adapter.send(*args, **options)
 
 
-def _longest(timeout: object) -> float | None:
-    """The longest time for which a timeout of ``requests`` lets a request go unanswered."""
-    if isinstance(timeout, Timeout):
-        timeout = timeout.total or (timeout.connect_timeout, timeout.read_timeout)
-    parts = timeout if isinstance(timeout, tuple) else (timeout,)
-    # `requests` itself rejects wrong values.
-    seconds = [number for number in map(to_number, parts) if number is not None and number > 0]
-    return max(seconds, default=None)
+def _send_by_next_class(adapter: ThrottlingAdapter, *args: Any, **options: Any) -> Response:
+    return super(ThrottlingAdapter, adapter).send(*args, **options)
 
 
-def _read(response: Response, call: Call, method: str | None) -> None:
-    status, headers = response.status_code, response.headers
-    call.on_response(status, headers)
-    # Libraries that mock `HTTPAdapter.send` return responses without a stream.
-    is_read = getattr(response, "_content_consumed", False)
-    if is_read or not isinstance(response.raw, HTTPResponse):
-        call.pause_if_refused(status, headers, response.content or b"")
-        call.settle()
-        return
-    if call.has_hold:
-        hold_until_end(response.raw, call)
-    if may_refuse(status, headers):
-        ahead = ReadAhead(response.raw)
-        response.raw = ahead.unread_response(method)
-        call.pause_if_refused(status, headers, ahead.decoded())
-    # Settling would end the hold.
-    if call.meter is not None and (call.meter.needs_body or call.has_hold):
-        meter_stream(response.raw, call)
-    elif not call.has_hold:
-        call.settle()
+def _no_auth(request: PreparedRequest) -> PreparedRequest:
+    return request
