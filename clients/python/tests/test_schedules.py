@@ -2,13 +2,25 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
+from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from typing import Any
 
 import pytest
+from harness import PATIENCE, NodeProcess, free_addresses, wait_until
 
-from turnstile import Connection, InvalidInput, NotNow, RateLimit, Turnstile, WrongType, throttle
+from turnstile import (
+    Connection,
+    InvalidInput,
+    NotNow,
+    RateLimit,
+    Turnstile,
+    Unavailable,
+    WrongType,
+    throttle,
+)
 from turnstile._schedule import once_every
 from turnstile.testing import FakeTurnstile
 
@@ -41,6 +53,61 @@ def test_a_node_has_room_before_the_next_period(client: Turnstile, name: str, pe
     with pytest.raises(NotNow) as refused:
         client.acquire(Connection("function", name, rate_limit=once_every(period)), max_wait=0)
     assert 0.9 * period - (time.monotonic() - began) <= refused.value.retry_after < 0.95 * period
+
+
+each_kind = pytest.mark.parametrize("is_async", [False, True], ids=["threads", "asyncio"])
+
+
+def nightly(is_async: bool, **options: Any) -> Any:
+    """Starts a daily job once."""
+
+    async def job() -> str:
+        return "ran"
+
+    decorate = throttle("nightly", every="1d", on_throttled="skipped", **options)
+    return asyncio.run(decorate(job)()) if is_async else decorate(lambda: "ran")()
+
+
+@each_kind
+def test_a_job_raises_in_the_wait_of_a_new_cluster(is_async: bool) -> None:
+    (peer,) = free_addresses(1)
+    flags = ["--memory", "--peer-listen", peer, "--peers", peer, "--cold-start-hold", "1d"]
+    with (
+        NodeProcess(flags) as node,
+        Turnstile([node.address]) as client,
+        pytest.raises(NotNow, match="the cluster is new"),
+    ):
+        nightly(is_async, client=client)
+
+
+def test_of_the_starts_during_an_outage_one_runs_after_it(caplog: Any) -> None:
+    (address,) = free_addresses(1)
+    with Turnstile([address]) as client, ThreadPoolExecutor() as pool:
+        starts = [pool.submit(nightly, number % 2 == 0, client=client) for number in range(4)]
+        wait_until(lambda: caplog.records)
+        with NodeProcess(["--memory"], address):
+            results = sorted(start.result(PATIENCE) for start in starts)
+    assert results == ["ran", "skipped", "skipped", "skipped"]
+
+
+@each_kind
+def test_a_job_raises_after_a_long_outage_unless_it_fails_open(is_async: bool) -> None:
+    fake = FakeTurnstile(is_reachable=False)
+    with pytest.raises(Unavailable):
+        nightly(is_async, client=fake)
+    assert nightly(is_async, client=fake, on_unreachable="open") == "ran"
+
+
+@each_kind
+def test_a_job_waits_for_a_short_pause_and_raises_in_a_long_one(is_async: bool) -> None:
+    fake = FakeTurnstile()
+    connection = Connection("function", "nightly", rate_limit=once_every("1d"))
+    fake.penalize(connection, 3600)
+    with pytest.raises(NotNow, match="is paused"):
+        nightly(is_async, client=fake)
+    fake.clock.advance(3500)
+    assert (nightly(is_async, client=fake), fake.clock.now) == ("ran", 3600)
+    assert nightly(is_async, client=fake) == "skipped"
 
 
 @pytest.mark.long

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import inspect
 import operator
+import re
 import uuid
 from collections.abc import Iterable, Mapping
+from functools import partial
 from numbers import Real
 from types import FunctionType
 from typing import Any
@@ -31,6 +33,22 @@ _MAX_TICKET_BYTES = 128
 
 _MAX_SHOWN_CHARS = 32
 """The number of characters of an oversize string that its error repeats."""
+
+
+def describe(value: object) -> str:
+    """Shows a wrong argument in an error, without the secrets that a URL, a request, a mapping or
+    the arguments of a ``partial`` may have.
+    """
+    if isinstance(value, partial):
+        return f"a partial of {describe(value.func)}"
+    if isinstance(value, str):
+        return (
+            "a URL or an address with a user" if re.search("[@?]|://.*/.", value) else repr(value)
+        )
+    is_own = type(value).__module__.partition(".")[0] == __package__
+    if value is None or is_own or isinstance(value, (Real, FunctionType, type)):
+        return repr(value)
+    return f"of type {type(value).__name__}"
 
 
 def to_number(value: object) -> int | float | None:
@@ -137,7 +155,7 @@ def one_of(field: str, value: object, choices: Iterable[str]) -> str:
 def function(field: str, value: object) -> None:
     """Checks that a value is callable."""
     if not callable(value):
-        raise WrongType(field, f"is {value!r}: must be a function")
+        raise WrongType(field, f"is {describe(value)}: must be a function")
 
 
 def blocking_function(field: str, value: object) -> None:
@@ -146,7 +164,7 @@ def blocking_function(field: str, value: object) -> None:
     """
     function(field, value)
     if is_async(value):
-        raise WrongType(field, f"is {value!r}, which is async: use AsyncTurnstile")
+        raise WrongType(field, f"is {describe(value)}, which is async: use AsyncTurnstile")
 
 
 def is_async(value: Any) -> bool:
@@ -169,7 +187,9 @@ def mapping(field: str, value: object, kind: str, known: Iterable[str]) -> Mappi
     its path, or empty for the whole argument.
     """
     if not isinstance(value, Mapping):
-        raise WrongType(field or kind.lower(), f"is {value!r}: must be a {kind} or a mapping")
+        raise WrongType(
+            field or kind.lower(), f"is {describe(value)}: must be a {kind} or a mapping"
+        )
     names = tuple(known)
     for key in value:
         if key not in names:

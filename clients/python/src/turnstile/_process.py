@@ -189,7 +189,7 @@ def check_nodes(nodes: Sequence[str] | None) -> tuple[str, ...]:
     else:
         field_name = "nodes"
     if isinstance(nodes, (str, bytes)) or not isinstance(nodes, Sequence):
-        raise WrongType(field_name, f"is {nodes!r}: must be a sequence of HOST:PORT")
+        raise WrongType(field_name, f"is {_check.describe(nodes)}: must be a sequence of HOST:PORT")
     if not nodes:
         raise InvalidInput(field_name, "is empty: must have at least one HOST:PORT")
     for index, node in enumerate(nodes):

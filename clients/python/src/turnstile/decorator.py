@@ -21,7 +21,7 @@ from ._awaitables import ResultKinds, call_later, wraps_async
 from ._default_handle import DefaultHandle
 from ._jobs.job import scoped
 from ._lazy import is_lazy
-from ._schedule import once_every
+from ._schedule import ScheduledStart, once_every
 from .client import Turnstile
 from .connection import (
     Connection,
@@ -169,9 +169,14 @@ def throttle(
 
     To make every call, use :func:`~turnstile.wrap` instead.
 
-    A call never waits: without a free slot it returns ``on_throttled`` at once. A slot counts from
-    the start of the function, however long it runs. The function may be ``async``, or return an
-    awaitable. Put ``@classmethod`` and ``@staticmethod`` above this decorator.
+    With ``rate``, a call never waits: without a free slot it returns ``on_throttled`` at once. A
+    slot counts from the start of the function, however long it runs. The function may be ``async``,
+    or return an awaitable. Put ``@classmethod`` and ``@staticmethod`` above this decorator.
+
+    With ``every``, a call returns ``on_throttled`` only if the function has run within the period.
+    For anything else, such as an outage or a pause, it waits for up to 5 % of the period, at most 5
+    minutes. If that is not enough, it raises :class:`~turnstile.NotNow` or
+    :class:`~turnstile.Unavailable`.
 
     With ``max_concurrent``, the function has a hold while it runs. If that is lost, an ``async``
     function is cancelled, and raises :class:`~turnstile.HoldLost`.
@@ -190,8 +195,8 @@ def throttle(
     :param give_back_on_error: returns the slot if the function raises an ``Exception``. Use it only
         if the function raises before it sends anything. A cancelled or interrupted call keeps its
         slot, because it may have sent something.
-    :param on_unreachable: if no node answers, ``"closed"`` handles the call like one without a
-        slot, and ``"open"`` calls the function without a slot.
+    :param on_unreachable: if no node answers, ``"closed"`` does not call the function, and
+        ``"open"`` calls it without a slot.
     :param client: client to use. Default: :func:`default_client`. An ``async`` function accepts
         both kinds of clients.
     :param scopes: scopes that a call also counts against, in any order, or a function that returns
@@ -207,7 +212,7 @@ def throttle(
         # This also rejects a decorator without parentheses, where the name is the function.
         _check.name("name", name)
     if not isinstance(client, (BlockingThrottling, AsyncThrottling, type(None))):
-        raise WrongType("client", f"is {client!r}: must be a Turnstile")
+        raise WrongType("client", f"is {_check.describe(client)}: must be a Turnstile")
     _check.name("platform", platform)
     if every is not None and rate is not None:
         raise InvalidInput("every", "is set together with rate: set one of them")
@@ -220,6 +225,7 @@ def throttle(
         name,
         platform,
         limits,
+        every is not None,
         key,
         on_throttled,
         give_back_on_error,
@@ -242,6 +248,7 @@ class _ThrottleDecorator:
     name: str | None
     platform: str
     limits: tuple[RateLimit, ...]
+    is_scheduled: bool
     key: Callable[..., str] | None
     on_throttled: object
     give_back_on_error: bool
@@ -255,7 +262,8 @@ class _ThrottleDecorator:
         if isinstance(self.client, AsyncThrottling) and not is_async:
             raise WrongType(
                 "client",
-                f"is {self.client!r}: must be a Turnstile, because {function!r} is not async",
+                f"is {self.client!r}: must be a Turnstile, "
+                f"because {_check.describe(function)} is not async",
             )
         connection = self._with_scoping(self._connection_for(function))
         kinds, seems_async = ResultKinds(), wraps_async(function)
@@ -274,9 +282,10 @@ class _ThrottleDecorator:
             chosen = connection(args, kwargs)
             permit: AbstractContextManager[object] | None
             try:
-                permit = client.try_acquire(chosen)
-            except Unavailable:
-                permit = self._unthrottled()
+                start = self._scheduled_start(chosen)
+                permit = start.acquire(client) if start else client.try_acquire(chosen)
+            except Unavailable as error:
+                permit = self._unthrottled(error)
             if permit is None and kind is None and seems_async:
                 return self._awaited_throttled_result(args, kwargs)
             if permit is None:
@@ -306,10 +315,12 @@ class _ThrottleDecorator:
         any_client = self.client or default_client()
         client = any_client.aio if isinstance(any_client, BlockingThrottling) else any_client
         permit: AbstractAsyncContextManager[object] | None
+        chosen = connection(args, kwargs)
         try:
-            permit = await client.try_acquire(connection(args, kwargs))
-        except Unavailable:
-            permit = self._unthrottled()
+            start = self._scheduled_start(chosen)
+            permit = await (start.acquire_async(client) if start else client.try_acquire(chosen))
+        except Unavailable as error:
+            permit = self._unthrottled(error)
         if permit is None:
             return await self._awaited_throttled_result(args, kwargs)
         async with permit:
@@ -317,8 +328,15 @@ class _ThrottleDecorator:
                 result = fn()
                 return await result if inspect.isawaitable(result) else result
 
-    def _unthrottled(self) -> nullcontext[None] | None:
+    def _scheduled_start(self, connection: Connection) -> ScheduledStart | None:
+        if not self.is_scheduled:
+            return None
+        return ScheduledStart(connection, self.limits[0], fails_open=self.fails_open)
+
+    def _unthrottled(self, error: Unavailable) -> nullcontext[None] | None:
         """What replaces the permit if no node answers."""
+        if self.is_scheduled and not self.fails_open:
+            raise error
         return nullcontext() if self.fails_open else None
 
     def _with_scoping(self, connection: _ConnectionOf) -> _ConnectionOf:
@@ -370,13 +388,14 @@ def _is_async(function: object) -> bool:
     if isinstance(function, (classmethod, staticmethod)) or not callable(function):
         raise WrongType(
             "function",
-            f"is {function!r}: must be a function; "
+            f"is {_check.describe(function)}: must be a function; "
             "put @classmethod and @staticmethod above @throttle",
         )
     if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
         raise InvalidInput(
             "function",
-            f"is {function!r}: must not be a generator function, which a call does not start",
+            f"is {_check.describe(function)}: must not be a generator function, "
+            "which a call does not start",
         )
     return _check.is_async(function)
 
@@ -386,6 +405,6 @@ def _qualified_name(function: Callable[..., Any]) -> str:
         name = f"{function.__module__}.{function.__qualname__}"
     except AttributeError:
         raise InvalidInput(
-            "name", f"is required, because {function!r} has no qualified name"
+            "name", f"is required, because {_check.describe(function)} has no qualified name"
         ) from None
     return _check.name("name", name)

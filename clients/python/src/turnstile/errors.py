@@ -37,6 +37,11 @@ class CostOverLimit(InvalidInput):
 class NotNow(TurnstileError):
     """The wait would be longer than ``max_wait``. Nothing was charged."""
 
+    _full_window: float | None = None
+    """The seconds of the connection's window that calls have filled, if that blocks the request."""
+    _is_behind_others = False
+    """Whether only other requests block it."""
+
     def __init__(self, retry_after: float, blocked_by: str = "", scope: str | None = None) -> None:
         super().__init__(retry_after, blocked_by)
         self.retry_after = retry_after

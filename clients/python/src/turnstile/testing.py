@@ -36,7 +36,7 @@ from ._holds.lease import Lease
 from ._jobs.job import scoped
 from ._penalty import Penalty
 from ._sessions.nested_lookups import FIRST_PAUSE_SECONDS
-from ._wire.messages import Grant, describe_blocker, describe_limit, to_limit
+from ._wire.messages import Grant, blocked, describe_blocker, describe_limit, to_limit
 from ._wire.pending import PendingAcquire
 from ._wire.report import Report
 from .connection import Connection, ConnectionLike, RateLimit, all_limits
@@ -483,10 +483,10 @@ class FakeTurnstile(BlockingThrottling):
             if waiter.gives_up_at is None or now < waiter.gives_up_at:
                 return None
             start = now + _PLACE_RETRY_NANOS
-        cause = describe_blocker(blocker.blocker(request, now))
+        cause = blocker.blocker(request, now)
         longest_wait = 0 if pending.is_try else pending.max_wait_seconds
         if longest_wait is not None and start > waiter.began_at + to_nanos(longest_wait):
-            return NotNow((start - now) / 1e9, cause, blocker.scope)
+            return blocked((start - now) / 1e9, cause)
         timeout, defer_after = pending.timeout_seconds, pending.defer_after_seconds
         if defer_after is not None and (timeout is None or defer_after <= timeout):
             turn = blocker.turn_of(request, now)
@@ -494,7 +494,9 @@ class FakeTurnstile(BlockingThrottling):
             if due_at > waiter.began_at + to_nanos(defer_after):
                 ticket = f"fake-{next(self._numbers)}"
                 self._tickets.issue(ticket, waiter, due_at, blocker)
-                return Deferred((due_at - now) / 1e9, cause, ticket, blocker.scope)
+                return Deferred(
+                    (due_at - now) / 1e9, describe_blocker(cause), ticket, blocker.scope
+                )
         return None
 
     def _check_reachable(self) -> None:

@@ -54,7 +54,7 @@ def wrap(
     arguments of a call. The default of ``client`` is :func:`~turnstile.default_client`.
     """
     if not isinstance(client, (BlockingThrottling, AsyncThrottling, type(None))):
-        raise WrongType("client", f"is {client!r}: must be a Turnstile")
+        raise WrongType("client", f"is {_check.describe(client)}: must be a Turnstile")
     if not callable(connection):
         connection = Connection.of(connection)
     options = {
@@ -72,13 +72,15 @@ def wrap(
         if isinstance(function, (classmethod, staticmethod)) or not callable(function):
             raise WrongType(
                 "function",
-                f"is {function!r}: must be a function; write @wrap(connection), "
+                f"is {_check.describe(function)}: must be a function; write @wrap(connection), "
                 "and put @classmethod and @staticmethod above it",
             )
         is_async = _check.is_async(function) or inspect.isasyncgenfunction(function)
         if isinstance(client, AsyncThrottling) and not (is_async or wraps_async(function)):
             raise WrongType(
-                "client", f"is {client!r}: must be a Turnstile, because {function!r} is not async"
+                "client",
+                f"is {client!r}: must be a Turnstile, "
+                f"because {_check.describe(function)} is not async",
             )
         wrapped = _Wrapped(function, client, connection, options)
         return cast("_F", wraps(function)(_of_same_kind(wrapped)))

@@ -11,6 +11,7 @@ import socket
 import ssl
 
 from .._base import time
+from .._check import describe
 from .._started.nodes import find_address, is_started_here, known_address
 from ..credentials import Credentials, has_tls, headers, tls_context
 from .faults import to_failure
@@ -40,11 +41,12 @@ def split_address(node: str) -> tuple[str, int]:
         not colon
         or not host
         or "/" in host
+        or "@" in host
         or not port.isascii()
         or not port.isdigit()
         or not 0 < int(port) < 65_536
     ):
-        raise ValueError(f"is {node!r}: must be HOST:PORT")
+        raise ValueError(f"is {describe(node)}: must be HOST:PORT")
     if host.startswith("[") and host.endswith("]"):
         host = host[1:-1]
     try:

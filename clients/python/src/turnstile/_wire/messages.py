@@ -222,6 +222,8 @@ def describe_blocker(blocked_by: v1.Blocker) -> str:
     scope = f"the scope {blocked_by.scope!r}" if blocked_by.scope else ""
     if blocked_by.is_paused:
         return f"{scope or 'the connection'} is paused"
+    if blocked_by.is_cold_start:
+        return "the cluster is new, and a former one may have used the limit"
     where = f" in {scope}" if scope else ""
     if not blocked_by.HasField("limit"):
         return f"other requests are served first{where}"
@@ -257,13 +259,26 @@ def to_not_now(throttled: v1.Throttled) -> errors.NotNow:
     if not throttled.HasField("retry_after"):
         raise NodeFault("the node sent a refusal without retry_after")
     retry_after = _duration_nanos(throttled.retry_after) / NANOS
-    blocked_by, scope = describe_blocker(throttled.blocked_by), throttled.blocked_by.scope or None
     if throttled.ticket:
+        blocked_by = describe_blocker(throttled.blocked_by)
+        scope = throttled.blocked_by.scope or None
         deferred = errors.Deferred(retry_after, blocked_by, throttled.ticket, scope)
         if throttled.HasField("look_after"):
             deferred.look_after = _duration_nanos(throttled.look_after) / NANOS
         return deferred
-    return errors.NotNow(retry_after, blocked_by, scope)
+    return blocked(retry_after, throttled.blocked_by)
+
+
+def blocked(retry_after: float, blocker: v1.Blocker) -> errors.NotNow:
+    """The error of a request that does not wait for what blocks it."""
+    error = errors.NotNow(retry_after, describe_blocker(blocker), blocker.scope or None)
+    if blocker.is_paused or blocker.is_cold_start:
+        return error
+    if not blocker.HasField("limit"):
+        error._is_behind_others = True
+    elif not (blocker.scope or blocker.limit.HasField("max_concurrent")):
+        error._full_window = to_seconds(blocker.limit.window)
+    return error
 
 
 def is_out_of_service(code: int, status_details: bytes) -> bool:

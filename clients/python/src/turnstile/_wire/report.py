@@ -74,7 +74,7 @@ def check_status(status: object) -> int:
     number = 0 if status is None else _check.to_number(status)
     if number is None:
         remedy = "pass a response as observe(status, headers), and a Reading as readings="
-        raise WrongType("status", f"is {status!r}: must be a number; {remedy}")
+        raise WrongType("status", f"is {_check.describe(status)}: must be a number; {remedy}")
     return int(number) if 0 <= number <= 999 else 0
 
 
@@ -101,7 +101,7 @@ def check_readings(readings: Any) -> tuple[Reading, ...]:
     for reading in listed:
         if not isinstance(reading, Reading):
             rule = "must be a Reading or a list of them, such as Reading(limit, remaining)"
-            raise WrongType("readings", f"has {reading!r}: {rule}")
+            raise WrongType("readings", f"has {_check.describe(reading)}: {rule}")
     return listed[:MAX_READINGS]
 
 
