@@ -23,9 +23,10 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     };
     // The middleware follows redirects in place of reqwest, so that each waits for a slot.
     let plain = reqwest::Client::builder().redirect(Policy::none()).build()?;
-    let client = ClientBuilder::new(plain)
-        .with(ThrottleMiddleware::new(node.throttler(), connection_of).with_redirects(10))
-        .build();
+    let throttle = ThrottleMiddleware::new(node.throttler(), connection_of)
+        .with_redirects(10)
+        .with_other_origins(plain.clone());
+    let client = ClientBuilder::new(plain).with(throttle).build();
     let began = Instant::now();
     let mut requests = tokio::task::JoinSet::new();
     for number in 0..4 {

@@ -126,6 +126,11 @@ async fn a_refusal_pauses_only_the_first_scope_unless_it_concerns_more() {
     }
 }
 
+fn following(middleware: Middleware) -> Middleware {
+    let plain = reqwest::Client::builder().no_proxy().redirect(Policy::none()).build().unwrap();
+    middleware.with_redirects(5).with_other_origins(plain)
+}
+
 #[tokio::test]
 async fn a_dropped_request_leaves_the_queue_and_is_not_sent() {
     let node = Node::start(NodeConfig::in_memory()).await.unwrap();
@@ -155,8 +160,7 @@ async fn no_wait_counts_against_the_timeout_of_a_request() {
 async fn the_platform_and_the_program_get_the_same_as_without_the_middleware() {
     let node = Node::start(NodeConfig::in_memory()).await.unwrap();
     let plain = ClientBuilder::new(reqwest::Client::builder().no_proxy().build().unwrap()).build();
-    let throttled =
-        client(&node, connection("same", 100, HOUR), |middleware| middleware.with_redirects(10));
+    let throttled = client(&node, connection("same", 100, HOUR), following);
     let outcome = async |client: &ClientWithMiddleware, path: &str| {
         let [platform, other] = [Platform::start().await, Platform::start().await];
         let url = format!("{}{}", platform.url, path.replace("OTHER", &other.url));
@@ -177,8 +181,7 @@ async fn each_redirect_takes_a_slot() {
     let node = Node::start(NodeConfig::in_memory()).await.unwrap();
     let platform = Platform::start().await;
     let other = Platform::start().await;
-    let following = |middleware| impatient(middleware).with_redirects(5);
-    let client = client(&node, connection("redirects", 4, HOUR), following);
+    let client = client(&node, connection("redirects", 4, HOUR), |it| following(impatient(it)));
     let url = format!("{}/307//location=/303//location={}/200/end", platform.url, other.url);
     let post = || client.post(&url).header("authorization", "key").body("data").send();
     assert_eq!(post().await.unwrap().text().await.unwrap(), "end");
@@ -262,4 +265,21 @@ async fn a_later_middleware_signs_after_the_wait() {
     let client = ClientBuilder::from_client(client(&node, paused, impatient)).with(signer).build();
     client.get(format!("{}/200", platform.url)).send().await.unwrap();
     assert_ne!(platform.seen(), ["GET 0 "]);
+}
+
+#[tokio::test]
+async fn a_later_middleware_signs_no_redirect_to_another_origin() {
+    let node = Node::start(NodeConfig::in_memory()).await.unwrap();
+    let [platform, other] = [Platform::start().await, Platform::start().await];
+    let url = format!("{}/302//location=/302//location={}/200", platform.url, other.url);
+    let get = async |options: fn(Middleware) -> Middleware| {
+        let throttled = client(&node, connection("origins", 100, HOUR), options);
+        let signed = ClientBuilder::from_client(throttled).with(Signer(Instant::now())).build();
+        signed.get(&url).send().await
+    };
+    let refused = get(|middleware| middleware.with_redirects(5)).await.unwrap_err();
+    assert!(refused.to_string().contains("with_other_origins"), "{refused}");
+    assert_eq!(get(following).await.unwrap().status(), 200);
+    assert!(platform.seen().iter().all(|request| request != "GET - "));
+    assert_eq!(other.seen(), ["GET - "]);
 }

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use http::Extensions;
 use parking_lot::Mutex;
-use reqwest::{Method, Request, Response};
+use reqwest::{Client, Method, Request, Response};
 use reqwest_middleware::{Error, Middleware, Next};
 
 use crate::client::{AcquireError, Connection, MAX_PAUSE, Observation, Permit, Throttler};
@@ -46,6 +46,7 @@ pub struct ThrottleMiddleware<C> {
     max_wait: Option<Duration>,
     max_pause: Duration,
     max_redirects: usize,
+    for_other_origins: Option<Client>,
     tokens_of: Option<TokensOf>,
 }
 
@@ -78,6 +79,7 @@ where
             max_wait: None,
             max_pause: DEFAULT_MAX_PAUSE,
             max_redirects: 0,
+            for_other_origins: None,
             tokens_of: None,
         }
     }
@@ -99,9 +101,18 @@ where
 
     /// Follows up to `max_redirects` redirects, each with a slot of its own. Build the client with
     /// `.redirect(Policy::none())`, because a middleware does not see those that it follows itself.
+    /// A redirect to another origin also needs [`ThrottleMiddleware::with_other_origins`].
     #[must_use]
     pub const fn with_redirects(mut self, max_redirects: usize) -> Self {
         self.max_redirects = max_redirects;
+        self
+    }
+
+    /// Sends the redirects that leave the origin of their request with `client`, usually the one
+    /// that the middlewares wrap. They must skip the later middlewares, which may add credentials.
+    #[must_use]
+    pub fn with_other_origins(mut self, client: Client) -> Self {
+        self.for_other_origins = Some(client);
         self
     }
 
@@ -120,10 +131,10 @@ where
         &self,
         request: Request,
         extensions: &mut Extensions,
-        next: Next<'_>,
+        sender: Sender<'_>,
     ) -> Result<Sent, Error> {
         let original = redirect::Original::of(&request);
-        let sent = self.send_in_turn(request, extensions, next).await?;
+        let sent = self.send_in_turn(request, extensions, sender).await?;
         let Some(followed) = original.followed_by_client(&sent.response) else { return Ok(sent) };
         let Some(connection) = (self.connection_of)(&followed) else { return Ok(sent) };
         // The response may have a concurrency slot of the same connection.
@@ -138,10 +149,10 @@ where
         &self,
         request: Request,
         extensions: &mut Extensions,
-        next: Next<'_>,
+        sender: Sender<'_>,
     ) -> Result<Sent, Error> {
         let Some(connection) = (self.connection_of)(&request) else {
-            let response = next.run(request, extensions).await?;
+            let response = sender.send(request, extensions).await?;
             return Ok(Sent { response, waited: Duration::ZERO });
         };
         let clock = self.throttler.clock();
@@ -149,7 +160,7 @@ where
         let mut permit = self.acquire(&connection, &request).await.map_err(Error::middleware)?;
         let waited = clock.now().saturating_since(began_at);
         let response = permit
-            .run_held(&connection, pin!(next.run(request, extensions)), Result::is_ok)
+            .run_held(&connection, pin!(sender.send(request, extensions)), Result::is_ok)
             .await
             .map_err(Error::middleware)??;
         if permit.wants_readings() {
@@ -221,15 +232,37 @@ where
         next: Next<'_>,
     ) -> Result<Response, Error> {
         let clock = self.throttler.clock();
+        let origin = request.url().origin();
+        let mut sender = Sender::Middlewares(next);
         for _ in 0..self.max_redirects {
             let copy = redirect::Original::of(&request);
             let began_at = clock.now();
-            let Sent { response, waited } = self.send(request, extensions, next.clone()).await?;
+            let Sent { response, waited } = self.send(request, extensions, sender.clone()).await?;
             let took = clock.now().saturating_since(began_at).saturating_sub(waited);
             let Some(redirected) = copy.follow(&response, took) else { return Ok(response) };
+            if redirected.url().origin() != origin {
+                let refused = || Error::middleware(redirect::OtherOrigin::at(redirected.url()));
+                sender = Sender::Client(self.for_other_origins.as_ref().ok_or_else(refused)?);
+            }
             request = redirected;
         }
-        Ok(self.send(request, extensions, next).await?.response)
+        Ok(self.send(request, extensions, sender).await?.response)
+    }
+}
+
+/// What sends a request that has its slot.
+#[derive(Clone)]
+enum Sender<'a> {
+    Middlewares(Next<'a>),
+    Client(&'a Client),
+}
+
+impl Sender<'_> {
+    async fn send(self, request: Request, extensions: &mut Extensions) -> Result<Response, Error> {
+        match self {
+            Self::Middlewares(next) => next.run(request, extensions).await,
+            Self::Client(client) => Ok(client.execute(request).await?),
+        }
     }
 }
 

@@ -41,6 +41,22 @@ impl Unthrottled {
     }
 }
 
+/// The error of a request that is redirected to another origin, if there is no client for that.
+#[derive(Debug, Error)]
+#[error(
+    "the request was redirected to {origin}, which a later middleware could send a credential: use \
+     ThrottleMiddleware::with_other_origins"
+)]
+pub(super) struct OtherOrigin {
+    origin: String,
+}
+
+impl OtherOrigin {
+    pub(super) fn at(url: &Url) -> Self {
+        Self { origin: url.origin().ascii_serialization() }
+    }
+}
+
 /// A copy of a request that is about to be sent.
 pub(super) struct Original {
     request: Request,
