@@ -28,6 +28,9 @@ def breaks(definitions, against, rules="FILE"):
 
 def test_no_definition_for_clients_is_broken():
     found = breaks(ROOT / "proto", PREVIOUS.source / "proto")
+    # Its default is true, so false has to differ from a field that is not set.
+    presence = '"strict_errors" on message "Batching" changed cardinality'
+    found = [text for text in found if presence not in text]
     # Only nodes use this file, so its names may change, and its fields may become reserved.
     assert [text for text in found if not text.startswith("turnstile/v1/peer.proto: ")] == []
 

@@ -22,7 +22,7 @@ async fn case_06_a_caller_that_gives_up_leaves_nothing_behind() {
 #[tokio::test]
 async fn case_07_a_slow_upstream_is_named_in_the_answer() {
     let upstream = Upstream::start(|_, _| Reply::Silence).await;
-    let node = start(&upstream, 0, 1.0, json!({ "timeout": 1 })).await;
+    let node = start(&upstream, 0, 1.0, json!({ "timeout": 1, "strict_errors": false })).await;
     let [given] = &ask(&node, &[query(&["a"], TREATS, &[])]).await[..] else { panic!() };
     assert_eq!((result_count(given), &given["logs"][0]["code"]), (0, &json!("UPSTREAM_TIMEOUT")));
 }
@@ -30,10 +30,10 @@ async fn case_07_a_slow_upstream_is_named_in_the_answer() {
 #[tokio::test]
 async fn cases_13_and_14_a_failing_upstream_is_named_in_the_answers() {
     let failing = Upstream::start(|_, _| Reply::refuse("500 Failed", &[], "")).await;
-    let node = start(&failing, 0, 1.0, json!({})).await;
+    let node = start(&failing, 0, 1.0, json!({ "strict_errors": false })).await;
     let nowhere = json!({
         "url": format!("http://{}/query", free_addresses(1)[0]), "request_qty": 0,
-        "request_duration": 1, "batch_delay": 0.01,
+        "request_duration": 1, "batch_delay": 0.01, "strict_errors": false,
     });
     let queries: Vec<Value> = (0..5).map(|_| query(&["a"], TREATS, &[])).collect();
     for (code, reason) in
@@ -48,6 +48,43 @@ async fn cases_13_and_14_a_failing_upstream_is_named_in_the_answers() {
         assert_eq!(register(&node, &nowhere).await.status, 200);
     }
     assert_eq!(failing.seen().len(), 1);
+}
+
+#[tokio::test]
+async fn a_failed_provider_is_an_error_however_it_was_registered() {
+    let upstream = Upstream::start(|seen, _| match seen.line.as_str() {
+        "POST /query" => Reply::refuse("500 Failed", &[], ""),
+        _ => Reply::Silence,
+    })
+    .await;
+    let node = start(&upstream, 0, 1.0, json!({ "batch_delay": 0.01 })).await;
+    let batching = json!({ "format": "trapi", "path": "/slow" });
+    let definition = json!({ "batching": batching, "firstByteSeconds": 1 });
+    node.register("u", &format!("http://{}", upstream.address), definition).await;
+    let body = query(&["a"], TREATS, &[]).to_string();
+    for (path, status) in [("/kp/query", 502), ("/proxy/u/slow", 504)] {
+        let given = send_request(node.address, "POST", path, &[JSON], body.as_bytes()).await;
+        assert_eq!(given.status, status, "{given:?}");
+    }
+}
+
+#[tokio::test]
+async fn callers_of_one_call_share_no_session_and_no_quoted_id() {
+    let upstream = Upstream::start(|_, number| match number {
+        0 => Reply::refuse("200 OK", &["Set-Cookie: session=1"], r#"{"message":{}}"#),
+        _ => Reply::ok(r#"{"message":"cannot read X:mine and X:theirs"}"#),
+    })
+    .await;
+    let node = start(&upstream, 0, 1.0, json!({ "max_batch_size": 2, "batch_delay": 10 })).await;
+    let send = async |id| {
+        let body = query(&[id], TREATS, &[]).to_string();
+        send_request(node.address, "POST", "/kp/query", &[JSON], body.as_bytes()).await
+    };
+    let (first, _) = tokio::join!(send("X:mine"), send("X:mine"));
+    assert_eq!((first.status, first.header("set-cookie")), (200, None));
+    let (mine, _) = tokio::join!(send("X:mine"), send("X:theirs"));
+    assert!(mine.status == 502 && !mine.body.contains("theirs"), "{mine:?}");
+    assert_eq!(upstream.seen().len(), 2);
 }
 
 #[tokio::test]
@@ -145,7 +182,8 @@ async fn an_answer_that_cannot_be_split_is_named() {
     ];
     let answers = replies.clone();
     let upstream = Upstream::start(move |_, number| answers[number].0.clone()).await;
-    let node = start(&upstream, 0, 1.0, json!({ "batch_delay": 0.01 })).await;
+    let lenient = json!({ "batch_delay": 0.01, "strict_errors": false });
+    let node = start(&upstream, 0, 1.0, lenient).await;
     for (_, reason) in replies {
         let [given] = &ask(&node, &[query(&["a"], TREATS, &[])]).await[..] else { panic!() };
         let message = given["logs"][0]["message"].as_str().unwrap();

@@ -119,7 +119,8 @@ async fn callers_get_the_error_of_the_provider_before_their_time_is_over() {
     }
     for stream in open {
         let given = soon(read_response(stream)).await;
-        assert_eq!(given.json()["logs"][0]["code"], "UPSTREAM_STATUS", "{given:?}");
+        assert_eq!(given.status, 502, "{given:?}");
+        assert_eq!(given.header("turnstile-error"), Some("UPSTREAM_STATUS"));
     }
 }
 

@@ -2921,9 +2921,10 @@ pub struct Batching {
     /// Number of calls that each node makes at the same time, 1 to 1,000. Default: 1.
     #[prost(uint32, optional, tag = "5")]
     pub max_calls: ::core::option::Option<u32>,
-    /// For `trapi`: true if a failed call is an HTTP error, and not an answer without results.
-    #[prost(bool, tag = "6")]
-    pub strict_errors: bool,
+    /// For `trapi`: true if a failed call is an HTTP error, and false if it is an answer without
+    /// results. Default: true.
+    #[prost(bool, optional, tag = "6")]
+    pub strict_errors: ::core::option::Option<bool>,
     /// For `json-array`: JSON pointer to the array of ids in a request. Default: `/ids`.
     #[prost(string, optional, tag = "7")]
     pub ids: ::core::option::Option<::prost::alloc::string::String>,

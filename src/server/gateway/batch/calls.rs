@@ -247,13 +247,22 @@ fn divide(
         });
         let (FinishedParts { parts, bytes }, habits) = match split.await {
             Ok(split) => split,
-            Err(bad) => return Outcome::Failed(CallFailure::BadAnswer(bad)),
+            Err(bad) if are_equal => return Outcome::Failed(CallFailure::BadAnswer(bad)),
+            // The reason may quote the answer, and so the ids of other callers.
+            Err(_) => {
+                let bad = BadBody("is not valid JSON of this format".to_owned());
+                return Outcome::Failed(CallFailure::BadAnswer(bad));
+            }
         };
         if status.is_success() {
             gateway.batches.habits.learn(&name, &groups, habits);
         }
         if is_whole {
             clean_response(&mut headers);
+            // Callers would share one session.
+            if parts.len() > 1 {
+                headers.remove(header::SET_COOKIE);
+            }
         } else {
             // The others describe the whole answer.
             headers.clear();

@@ -277,7 +277,7 @@ proptest! {
     fn each_query_gets_what_it_would_have_got_alone(provider in providers(), queries in queries()) {
         // No answer to a merged query shows that a parent's caller has lost its child.
         let expands_ids = matches!(provider, Provider::Subclasses).then_some(true);
-        let trapi = Trapi { strict_errors: false, expands_ids };
+        let trapi = Trapi { strict_errors: None, expands_ids };
         let provider = |query: &Value| provider.answer(query);
         let (answers, _) = answers(&trapi, &queries, &provider, &mut Habits::default());
         prop_assert_eq!(answers, queries.iter().map(provider).collect::<Vec<_>>());

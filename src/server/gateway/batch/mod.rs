@@ -27,6 +27,7 @@ mod fuzz;
 mod grouping;
 mod habits;
 mod json_array;
+mod mentions;
 mod object;
 mod parts;
 mod queue;

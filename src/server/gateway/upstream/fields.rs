@@ -339,8 +339,9 @@ impl Declared for v1::Batching {
         BatchingField::new(
             "strict_errors",
             "For trapi: answer failed calls with an HTTP error, not with an answer without results",
-            |batching| FieldMut::Switch(&mut batching.strict_errors),
-        ),
+            |batching| FieldMut::YesOrNo(&mut batching.strict_errors),
+        )
+        .unset("true"),
         BatchingField::new(
             "expands_ids",
             "For trapi: whether the provider also answers for subclasses or synonyms of an id. \

@@ -77,7 +77,7 @@ impl Registration {
             max_ids: self.max_batch_ids.map(|WholeNumber(ids)| ids),
             expands_ids: self.expands_ids,
             delay: self.batch_delay.map(|Span(delay)| to_duration(delay)),
-            strict_errors: self.strict_errors.unwrap_or_default(),
+            strict_errors: self.strict_errors,
             ..v1::Batching::default()
         };
         let timeout = self.timeout.map_or(CALL_TIMEOUT, |Span(timeout)| timeout);

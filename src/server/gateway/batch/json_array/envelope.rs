@@ -42,7 +42,7 @@ pub(super) struct EnvelopeReader<'a> {
     /// The path of the items.
     pub items_at: &'a [String],
     pub item_count: usize,
-    /// Whether a text is an id of the merged request.
+    /// Whether a text mentions an id of the merged request.
     pub is_id: &'a dyn Fn(&str) -> bool,
 }
 

@@ -8,6 +8,7 @@ mod pointer;
 mod wanted;
 
 use std::borrow::Cow;
+use std::cell::LazyCell;
 use std::collections::HashSet;
 
 use axum::body::Bytes;
@@ -19,6 +20,7 @@ use self::pointer::Replaced;
 use self::wanted::Wanted;
 use super::batcher::{BadBody, Batcher, CallFailure, Shape};
 use super::habits::Habits;
+use super::mentions::Readers;
 use super::object::{Digest, Text, is_nothing, parse};
 use super::parts::{Parts, Writer};
 
@@ -136,6 +138,15 @@ impl Batcher for JsonArray {
 
     fn share(&self, parts: &mut Parts, habits: &mut Habits) -> Result<(), BadBody> {
         let answer = parts.answer();
+        let requests = parts.requests();
+        // Requests that differ share only an error, which may repeat their ids.
+        if requests.iter().any(|request| Some(request) != requests.first()) {
+            let ids = self.wanted(&requests)?.ids();
+            let readers = ids.readers(&String::from_utf8_lossy(&answer));
+            if !(0..requests.len()).all(|request| readers.include(request)) {
+                return Ok(());
+            }
+        }
         let reader = EnvelopeReader { items_at: &self.items.0, item_count: 0, is_id: &|_| false };
         let is_empty = |answer: &RawValue| {
             self.items.find(answer).is_ok_and(is_nothing) && reader.read(answer).is_some()
@@ -157,7 +168,10 @@ impl Batcher for JsonArray {
         let found = items.iter().map(|item| self.position(item, &wanted));
         let Some(found) = found.collect::<Option<Vec<usize>>>() else { return Ok(()) };
         let are_answered = wanted.are_answered(&found, habits);
-        let is_id = |text: &str| wanted.positions.contains_key(text);
+        let ids = LazyCell::new(|| wanted.ids());
+        let is_id = |text: &str| {
+            wanted.positions.contains_key(text) || matches!(ids.readers(text), Readers::Only(_))
+        };
         let reader =
             EnvelopeReader { items_at: &self.items.0, item_count: items.len(), is_id: &is_id };
         let Some(envelope) = reader.read(answer) else { return Ok(()) };

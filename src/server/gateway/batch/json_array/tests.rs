@@ -40,6 +40,16 @@ fn each_caller_gets_the_items_with_its_ids() {
 }
 
 #[test]
+fn an_error_is_shared_unless_it_repeats_an_id() {
+    let requests = [request("[1]"), request("[2]")];
+    for (error, is_shared) in [("busy until 10:01:02", true), ("timed out at id 2", false)] {
+        let mut parts = Parts::of(&requests, error);
+        batcher().share(&mut parts, &mut Habits::default()).unwrap();
+        assert!(parts.bodies().iter().all(|body| body.is_some() == is_shared), "{error}");
+    }
+}
+
+#[test]
 fn nobody_gets_a_part_of_an_answer_that_may_be_wrong_for_them() {
     let requests = [request("[1]"), request("[2]")];
     let items = r#""items":[{"a/b":{"id":1}},{"a/b":{"id":"2"}}]"#;
@@ -52,6 +62,7 @@ fn nobody_gets_a_part_of_an_answer_that_may_be_wrong_for_them() {
         format!(r#"{{{items},"hasMore":true}}"#),
         format!(r#"{{{items},"total":9}}"#),
         format!(r#"{{{items},"ok":false}}"#),
+        format!(r#"{{{items},"self":"/items?ids=1,2"}}"#),
         format!(r#"{{{items},"status":"Failed"}}"#),
         format!(r#"{{{items},"errors":[{{"id":2}}]}}"#),
         format!(r#"{{{items},"warnings":{{"2":"archived"}}}}"#),

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, HashMap};
 use foldhash::fast::RandomState;
 
 use super::super::habits::Habits;
+use super::super::mentions::Ids;
 
 /// The ids of a merged request, each with the requests that have it.
 #[derive(Default)]
@@ -23,6 +24,13 @@ pub(super) struct Wanted<'a> {
 }
 
 impl Wanted<'_> {
+    /// The ids, to look for them in texts.
+    pub(super) fn ids(&self) -> Ids {
+        Ids::new(self.positions.iter().flat_map(|(id, position)| {
+            self.callers.get(*position).into_iter().flatten().map(move |caller| (&**id, *caller))
+        }))
+    }
+
     /// Whether each request would have got the same items alone, in the same order. `found` has the
     /// position of the id of each item.
     pub(super) fn are_answered(&self, found: &[usize], habits: &mut Habits) -> Vec<bool> {

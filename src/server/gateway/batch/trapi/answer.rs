@@ -10,12 +10,14 @@ use serde_json::value::RawValue;
 
 use super::super::batcher::BadBody;
 use super::super::habits::Habits;
+use super::super::mentions::Ids;
 use super::super::object::{FromMembers, Object, Text, is_nothing, parse, parse_member, read};
 use super::super::parts::{Parts, Writer};
 use super::Trapi;
 use super::bindings::Bindings;
 use super::knowledge::{Entries, Graphs, KnowledgeGraph, Part, SelectedGraph, Selection};
 use super::query::Query;
+use super::remarks::{Fields, Logs};
 use super::table::Table;
 
 /// Providers cut their results off at round numbers: a multiple of this one.
@@ -104,15 +106,23 @@ impl<'q> Index<'q> {
 
     /// The queries that a result answers: those which have, for each pinned node, an id that it is
     /// bound to. There are none if it combines the ids of two queries. `None` if it binds a pinned
-    /// node to no id of any query.
+    /// node to no id of any query, or to the ids of different queries, which would see each
+    /// other's.
     fn queries(&self, bindings: &Bindings<'_>) -> Option<Vec<usize>> {
         let mut answered: Option<Vec<usize>> = None;
         for (name, by_id) in self.pinned.iter().zip(&self.queries) {
-            let mut matching: Vec<usize> =
-                bindings.ids_of(name).filter_map(|id| by_id.get(id)).flatten().copied().collect();
-            matching.first()?;
-            matching.sort_unstable();
-            matching.dedup();
+            let each = bindings.ids_of(name).map(|ids| {
+                let mut matching: Vec<usize> =
+                    ids.filter_map(|id| by_id.get(id)).flatten().copied().collect();
+                matching.sort_unstable();
+                matching.dedup();
+                matching
+            });
+            let mut each = each.filter(|matching| !matching.is_empty());
+            let mut matching = each.next()?;
+            if each.any(|other| other != matching) {
+                return None;
+            }
             if let Some(former) = &answered {
                 matching.retain(|number| former.binary_search(number).is_ok());
             }
@@ -191,19 +201,23 @@ pub(super) fn split(trapi: &Trapi, parts: &mut Parts, habits: &mut Habits) -> Re
     let may_be_cut = is_partial || (is_round && results.len() >= habits.most_items);
     habits.most_items = habits.most_items.max(results.len());
     let graphs = knowledge_graph.map(|knowledge| Graphs::new(knowledge, auxiliary_graphs));
+    let ids = Ids::new(queries.iter().enumerate().flat_map(|(number, query)| {
+        query.pinned().flat_map(|(_, ids)| ids).map(move |id| (&*id.0, number))
+    }));
     let mut splitter = Splitter {
+        in_graph: Fields::new(graphs.as_ref().map(Graphs::others).unwrap_or_default(), &ids),
         graphs,
         assigned: Default::default(),
         unbound: Default::default(),
-        in_message,
-        others,
-        logs,
+        in_message: Fields::new(in_message, &ids),
+        others: Fields::new(others, &ids),
+        logs: logs.map(|logs| Logs::new(logs, &ids)),
     };
     let own = splitter.assign(trapi, &Index::new(&queries), &results, habits);
     let Some(own) = own.filter(|_| !may_be_cut) else { return Ok(()) };
     for (number, ((request, query), results)) in requests.iter().zip(&queries).zip(own).enumerate()
     {
-        parts.add(number, |to| splitter.write_part(to, request, query, &results))?;
+        parts.add(number, |to| splitter.write_part(to, number, request, query, &results))?;
     }
     Ok(())
 }
@@ -248,10 +262,11 @@ struct Splitter<'a> {
     assigned: Vec<AssignedResult<'a>>,
     /// The ids of the queries that the knowledge graph has, although no result binds them.
     unbound: HashSet<String>,
-    /// The other fields of the message.
-    in_message: Object<'a>,
-    others: Object<'a>,
-    logs: Option<&'a RawValue>,
+    /// The other fields of the knowledge graph, of the message, and of the answer.
+    in_graph: Fields<'a>,
+    in_message: Fields<'a>,
+    others: Fields<'a>,
+    logs: Option<Logs<'a>>,
 }
 
 impl<'a> Splitter<'a> {
@@ -291,10 +306,11 @@ impl<'a> Splitter<'a> {
         Some(own)
     }
 
-    /// Writes the answer to one query, which has the results with these numbers.
+    /// Writes the answer to the query `number`, which has the results with these numbers.
     fn write_part(
         &self,
         to: &mut Writer<'_>,
+        number: usize,
         request: &[u8],
         query: &Query<'_>,
         results: &[usize],
@@ -303,9 +319,9 @@ impl<'a> Splitter<'a> {
         struct Answer<'p, 'a> {
             message: Message<'p, 'a>,
             #[serde(skip_serializing_if = "Option::is_none")]
-            logs: Option<&'p RawValue>,
+            logs: Option<Vec<&'p RawValue>>,
             #[serde(flatten)]
-            others: &'p Object<'a>,
+            others: Object<'a>,
         }
         #[derive(Serialize)]
         struct Message<'p, 'a> {
@@ -316,7 +332,7 @@ impl<'a> Splitter<'a> {
             auxiliary_graphs: Option<Entries<'p>>,
             results: Vec<&'p RawValue>,
             #[serde(flatten)]
-            others: &'p Object<'a>,
+            others: Object<'a>,
         }
         let request: Object<'_> = serde_json::from_slice(request)?;
         let message: Option<Object<'_>> = parse_member(&request, "message")?;
@@ -329,7 +345,7 @@ impl<'a> Splitter<'a> {
             let ids = query.pinned().flat_map(|(_, ids)| ids).map(|id| &*id.0);
             let unbound = ids.filter(|id| self.unbound.contains(*id));
             selection.add(&unbound.filter_map(|id| graphs.node(id)).collect::<Vec<_>>());
-            selection.finish()
+            selection.finish(self.in_graph.of(number))
         });
         let (knowledge_graph, auxiliary_graphs) = graphs.unzip();
         let message = Message {
@@ -337,8 +353,9 @@ impl<'a> Splitter<'a> {
             knowledge_graph,
             auxiliary_graphs: auxiliary_graphs.filter(|graphs| !graphs.is_empty()),
             results: results.map(|result| result.json).collect(),
-            others: &self.in_message,
+            others: self.in_message.of(number),
         };
-        to.json(&Answer { message, logs: self.logs, others: &self.others })
+        let logs = self.logs.as_ref().map(|logs| logs.of(number));
+        to.json(&Answer { message, logs, others: self.others.of(number) })
     }
 }

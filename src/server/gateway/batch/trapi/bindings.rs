@@ -97,10 +97,13 @@ impl Bindings<'_> {
         analyses.flat_map(|analysis| &analysis.support_graphs).flatten().map(|id| &*id.0)
     }
 
-    /// The ids that a node of the query is bound to, in the forms in which the query may have them.
-    pub(super) fn ids_of<'b>(&'b self, node: &'b str) -> impl Iterator<Item = &'b str> {
+    /// The bindings of a node of the query, each with the ids by which the query may name it.
+    pub(super) fn ids_of<'b>(
+        &'b self,
+        node: &'b str,
+    ) -> impl Iterator<Item = impl Iterator<Item = &'b str>> {
         let named = self.node_bindings.0.iter().filter(move |(name, _)| name.0 == node);
         let bindings = named.flat_map(|(_, bindings)| bindings);
-        bindings.flat_map(|one| [Some(&one.id), one.query_id.as_ref()]).flatten().map(|id| &*id.0)
+        bindings.map(|one| [&one.id].into_iter().chain(&one.query_id).map(|id| &*id.0))
     }
 }

@@ -104,6 +104,11 @@ impl<'a> Graphs<'a> {
         Ok(parts)
     }
 
+    /// The further fields of the knowledge graph.
+    pub(super) fn others(&self) -> Object<'a> {
+        self.knowledge.others.clone()
+    }
+
     pub(super) fn node(&self, id: &str) -> Option<Part> {
         self.knowledge.nodes.find(id).map(Part::Node)
     }
@@ -181,7 +186,7 @@ pub(super) struct SelectedGraph<'g, 'a> {
     nodes: Entries<'g>,
     edges: Entries<'g>,
     #[serde(flatten)]
-    others: &'g Object<'a>,
+    others: Object<'a>,
 }
 
 impl<'g, 'a> Selection<'g, 'a> {
@@ -242,9 +247,8 @@ impl<'g, 'a> Selection<'g, 'a> {
             .then(|| others.map(|(id, _)| id).collect())
     }
 
-    /// Returns the knowledge graph and the auxiliary graphs.
-    pub(super) fn finish(self) -> (SelectedGraph<'g, 'a>, Entries<'g>) {
-        let others = &self.graphs.knowledge.others;
+    /// Returns the knowledge graph, with these further fields, and the auxiliary graphs.
+    pub(super) fn finish(self, others: Object<'a>) -> (SelectedGraph<'g, 'a>, Entries<'g>) {
         (SelectedGraph { nodes: self.nodes, edges: self.edges, others }, self.auxiliary)
     }
 }

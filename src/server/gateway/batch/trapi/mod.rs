@@ -8,6 +8,7 @@ mod bindings;
 mod independence;
 mod knowledge;
 mod query;
+mod remarks;
 mod table;
 
 use std::time::SystemTime;
@@ -25,9 +26,9 @@ use super::parts::Parts;
 /// Merges TRAPI queries.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Trapi {
-    /// Whether a failed call is an HTTP error. Otherwise, it is an answer without results that says
-    /// why, as clients of TRAPI expect.
-    pub strict_errors: bool,
+    /// A failed call is an HTTP error, unless this is false. Then it is an answer without results
+    /// that says why.
+    pub strict_errors: Option<bool>,
     /// Whether the provider also answers for subclasses or synonyms of an id. It binds such a node
     /// to one id of the query only, so the callers of related ids would lose results. `None` if its
     /// answers have to show it.
@@ -92,7 +93,7 @@ impl Batcher for Trapi {
             message: Message<'a>,
             logs: [LogEntry; 1],
         }
-        if self.strict_errors {
+        if self.strict_errors != Some(false) {
             return None;
         }
         let request: Object<'_> = serde_json::from_slice(request).ok()?;

@@ -9,7 +9,7 @@ use super::*;
 #[path = "../../../../../tests/support/knowledge_query.rs"]
 pub(crate) mod query;
 
-const TRAPI: Trapi = Trapi { strict_errors: false, expands_ids: Some(false) };
+const TRAPI: Trapi = Trapi { strict_errors: Some(false), expands_ids: Some(false) };
 const TREATS: &[&str] = &["biolink:treats"];
 
 fn body(value: &Value) -> Bytes {
@@ -105,6 +105,28 @@ fn a_result_belongs_to_the_query_with_its_id() {
 }
 
 #[test]
+fn no_part_shows_the_ids_of_another_query() {
+    let queries = ["X:mine", "X:theirs"].map(|id| body(&query::query(&[id], &[], &[])));
+    let logs = ["began", "X:mine is old", "X:theirs is old", "read ['X:mine', 'X:theirs']"];
+    let logs = logs.map(|message| json!({ "message": message }));
+    let answer = json!({
+        "logs": logs, "status": "Success", "description": "see /q?ids=X%3Atheirs", "X:theirs": 1,
+        "message": {
+            "results": [], "asked": ["X:theirs"],
+            "knowledge_graph": { "nodes": {}, "edges": {}, "missing": { "X:theirs": true } },
+        },
+    });
+    let parts = split(&queries, &answer).unwrap();
+    let [Some(mine), Some(theirs)] = &parts[..] else { panic!("{parts:?}") };
+    assert!(!mine.to_string().contains("theirs"), "{mine}");
+    assert_eq!((&mine["logs"], &mine["status"]), (&json!(logs[..2]), &answer["status"]));
+    assert_eq!(theirs["description"], answer["description"]);
+    let both = json!({ "node_bindings": { "n0": [{ "id": "X:mine" }, { "id": "X:theirs" }] } });
+    let parts = split(&queries, &json!({ "message": { "results": [both] } })).unwrap();
+    assert_eq!(parts, [None, None]);
+}
+
+#[test]
 fn a_query_names_each_id_once() {
     let merged = TRAPI.merge(&[body(&query::query(&["a", "b", "a"], &[], &[]))]).unwrap();
     assert_eq!(value(&merged), query::query(&["a", "b"], &[], &[]));
@@ -129,7 +151,9 @@ fn a_failure_is_an_answer_with_a_reason() {
     assert_eq!(answer["logs"][0]["code"], "UPSTREAM_TIMEOUT");
     let time = std::time::UNIX_EPOCH + Duration::from_secs(1_798_761_599);
     assert_eq!(timestamp(time), "2026-12-31T23:59:59Z");
-    assert!(Trapi { strict_errors: true, ..TRAPI }.failure(&request, &cause).is_none());
+    for strict_errors in [None, Some(true)] {
+        assert!(Trapi { strict_errors, ..TRAPI }.failure(&request, &cause).is_none());
+    }
 }
 
 #[test]

@@ -98,7 +98,7 @@ fn the_longest_upstream_survives_the_ledger() {
             max_size: Some(10_000),
             delay: Some(to_duration(Duration::from_secs(10))),
             max_calls: Some(1_000),
-            strict_errors: false,
+            strict_errors: None,
             max_ids: Some(1_000_000),
             expands_ids: None,
             ids: Some(path()),
