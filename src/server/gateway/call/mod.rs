@@ -30,6 +30,7 @@ use super::request::headers::{
 };
 use super::request::options::Options;
 use super::request::route::Route;
+use super::response::cookies;
 use super::response::early::ErrorFormat;
 use super::tokens::{Addressed, Content, Operation};
 use super::upstream::routes::overriding;
@@ -208,6 +209,7 @@ fn check_forwardable(headers: &HeaderMap) -> Result<(), GatewayError> {
 /// Replaces the headers of the way to the gateway by those of the way to `origin`.
 fn readdress(headers: &mut HeaderMap, origin: &Origin) {
     clean_request(headers);
+    cookies::restore_names(headers);
     detach(headers);
     if origin.is_allowed {
         headers.insert(HOP, HeaderValue::from_static("1"));

@@ -30,6 +30,8 @@ pub(super) struct CalledAs {
     is_tls: bool,
     /// The first segment of the path after [`PREFIX`].
     segment: String,
+    /// Whether the path goes on after that segment.
+    has_rest: bool,
 }
 
 impl CalledAs {
@@ -42,7 +44,8 @@ impl CalledAs {
         let first = schemes.and_then(|schemes| schemes.split(',').next());
         let is_tls =
             is_tls || first.is_some_and(|scheme| scheme.trim().eq_ignore_ascii_case("https"));
-        Self { host: host.map(str::to_owned), is_tls, segment }
+        let has_rest = uri.path().len() > PREFIX.len() + segment.len();
+        Self { host: host.map(str::to_owned), is_tls, segment, has_rest }
     }
 
     /// The URL, without a slash at the end. `base` is the gateway's public URL, if it is known.
@@ -58,7 +61,11 @@ impl Call {
     pub(super) fn links(&self) -> Links {
         let gateway = self.called_as.url(self.gateway.config.url.as_deref());
         let Upstream { uri, rewrite_urls, .. } = &*self.upstream;
-        Links { upstream: uri.clone(), gateway, includes_json: *rewrite_urls }
+        let base = uri.path().trim_end_matches('/');
+        let rest = self.uri.path().strip_prefix(base).unwrap_or_default();
+        // An upstream without a path is called at `/` for both.
+        let rest = if self.called_as.has_rest { rest } else { "" }.to_owned();
+        Links { upstream: uri.clone(), gateway, rest, includes_json: *rewrite_urls }
     }
 
     pub(super) fn respond(self, mut answer: Answer, mut record: Box<Record>) -> Response {

@@ -1,13 +1,30 @@
 //! Which headers are forwarded.
 //!
 //! Headers about one connection end at the gateway. So do those that name earlier proxies, because
-//! they are of no concern to the platform. All others are forwarded unchanged.
+//! they are of no concern to the platform, and those about the platform's origin, which the client
+//! does not see. All others are forwarded.
 
 use axum::body::Bytes;
 use axum::http::header::{self, HeaderMap, HeaderName, HeaderValue};
 
 /// Marks requests to hosts that could be a gateway themselves.
 pub(in crate::gateway) const HOP: HeaderName = HeaderName::from_static("turnstile-hop");
+
+/// Headers of a response that a client would apply to the gateway, and so to all upstreams.
+const ABOUT_ORIGIN: [&str; 12] = [
+    "accept-ch",
+    "alt-svc",
+    "clear-site-data",
+    "critical-ch",
+    "expect-ct",
+    "nel",
+    "public-key-pins",
+    "report-to",
+    "service-worker-allowed",
+    "set-cookie2",
+    "set-login",
+    "strict-transport-security",
+];
 
 /// Removes the headers of a request that are not for the upstream.
 pub(in crate::gateway) fn clean_request(headers: &mut HeaderMap) {
@@ -57,9 +74,9 @@ pub(in crate::gateway) fn detach(headers: &mut HeaderMap) {
     }
 }
 
-/// Removes the headers of a response that concern only the connection to the upstream.
+/// Removes the headers of a response that concern the connection to the upstream, or its origin.
 pub(in crate::gateway) fn clean_response(headers: &mut HeaderMap) {
-    remove_hop_by_hop(headers, |_| false);
+    remove_hop_by_hop(headers, |name| ABOUT_ORIGIN.contains(&name));
 }
 
 /// Whether a body has a transfer coding that the gateway has not offered, and cannot remove.

@@ -8,7 +8,10 @@ use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::http::uri::Scheme;
 use axum::http::{HeaderName, StatusCode, Uri};
 use axum::response::Response;
+use percent_encoding::percent_decode_str;
+use url::Url;
 
+use super::cookies;
 use super::json_urls::{RewrittenBody, UrlRewriter};
 use crate::gateway::request::headers::is_compressed;
 
@@ -33,9 +36,12 @@ static LOCATIONS: [HeaderName; 5] = [
     HeaderName::from_static("azure-asyncoperation"),
 ];
 
-/// Whether a header may have a link to rewrite.
+/// Whether a header may have a link or a cookie to rewrite.
 pub(in crate::gateway) fn has_links(headers: &HeaderMap) -> bool {
-    headers.contains_key(header::LINK) || LOCATIONS.iter().any(|name| headers.contains_key(name))
+    LOCATIONS
+        .iter()
+        .chain(&[header::LINK, header::SET_COOKIE])
+        .any(|name| headers.contains_key(name))
 }
 
 /// Where an upstream is, and where its clients find it.
@@ -45,12 +51,14 @@ pub(in crate::gateway) struct Links {
     pub upstream: Uri,
     /// The URL of the upstream's route on the gateway, without a slash at the end.
     pub gateway: String,
+    /// The path of the request after these URLs.
+    pub rest: String,
     /// Whether the URLs in JSON bodies are rewritten, too.
     pub includes_json: bool,
 }
 
 impl Links {
-    /// Returns the response with links that lead through the gateway.
+    /// Returns the response with links and cookies that lead through the gateway.
     pub(in crate::gateway) fn rewrite(&self, mut response: Response) -> Response {
         self.rewrite_headers(response.headers_mut());
         if !self.includes_json || !is_json_document(&response) {
@@ -63,9 +71,21 @@ impl Links {
         response.map(|body| Body::new(RewrittenBody::new(body, rewriter)))
     }
 
+    /// The path of the request on the upstream.
+    pub(super) fn called_path(&self) -> String {
+        [self.upstream.path().trim_end_matches('/'), &self.rest].concat()
+    }
+
+    /// The path of the upstream's route on the gateway.
+    pub(super) fn gateway_path(&self) -> &str {
+        let url = self.gateway.split_once("://").map_or(&*self.gateway, |(_, rest)| rest);
+        url.find('/').and_then(|slash| url.get(slash..)).unwrap_or_default()
+    }
+
     fn rewrite_headers(&self, headers: &mut HeaderMap) {
+        cookies::confine(headers, self);
         for name in &LOCATIONS {
-            self.rewrite_header(headers, name, |value| self.through_gateway(value));
+            self.rewrite_header(headers, name, |value| self.for_client(value));
         }
         self.rewrite_header(headers, &header::LINK, |value| Some(self.rewrite_list(value)));
     }
@@ -93,8 +113,7 @@ impl Links {
             rewritten.push('<');
             match part.split_once('>') {
                 Some((url, rest)) => {
-                    rewritten
-                        .push_str(&self.through_gateway(url).unwrap_or_else(|| url.to_owned()));
+                    rewritten.push_str(&self.for_client(url).unwrap_or_else(|| url.to_owned()));
                     rewritten.push('>');
                     rewritten.push_str(rest);
                 }
@@ -104,8 +123,27 @@ impl Links {
         rewritten
     }
 
-    /// Returns the URL on the gateway that leads to `url`. Returns `None` if it stays as it is: a
-    /// relative one, or one of another server.
+    /// Returns the URL that leads a client to `url`. Returns `None` if it stays as it is.
+    ///
+    /// The client resolves a relative URL on the gateway. One that leaves the upstream's route
+    /// there would take its credentials to another upstream, or to the node's own API.
+    fn for_client(&self, url: &str) -> Option<String> {
+        let path = url.split(['?', '#']).next().unwrap_or_default();
+        let may_leave = has_dot_segment(path);
+        if !may_leave && let Some(rewritten) = self.through_gateway(url) {
+            return Some(rewritten);
+        }
+        let stays_below = !may_leave && !path.starts_with('/') && !self.rest.is_empty();
+        if path.is_empty() || stays_below {
+            return None;
+        }
+        let origin = format!("{}://{}", self.upstream.scheme()?, self.upstream.authority()?);
+        let resolved = Url::parse(&(origin + &self.called_path())).ok()?.join(url).ok()?;
+        let is_relative = Url::parse(url).is_err();
+        self.through_gateway(resolved.as_str()).or_else(|| is_relative.then(|| resolved.into()))
+    }
+
+    /// Returns the URL on the gateway that leads to `url`, if that is within the upstream.
     fn through_gateway(&self, url: &str) -> Option<String> {
         let (path, fragment) = url.split_at(url.find('#').unwrap_or(url.len()));
         let is_path = path.starts_with('/') && !path.starts_with("//");
@@ -127,6 +165,13 @@ impl Links {
         let is_same = url.scheme() == Some(scheme) && server(&url)? == server(&self.upstream)?;
         is_same.then(|| url.path_and_query().map(ToString::to_string))?
     }
+}
+
+/// Whether a client may resolve a path to one above its beginning.
+fn has_dot_segment(path: &str) -> bool {
+    let path = percent_decode_str(path).decode_utf8_lossy();
+    // Some clients read a backslash as a slash, and skip a tab.
+    path.contains(['\\', '\t']) || path.split('/').any(|segment| matches!(segment, "." | ".."))
 }
 
 fn server(url: &Uri) -> Option<(String, u16)> {
@@ -161,7 +206,7 @@ mod tests {
     fn rewritten(upstream: &str, name: HeaderName, value: &str) -> String {
         let upstream = upstream.parse().unwrap();
         let gateway = "http://node:7878/proxy/u".to_owned();
-        let links = Links { upstream, gateway, includes_json: false };
+        let links = Links { upstream, gateway, rest: "/v1/x".to_owned(), includes_json: false };
         let mut headers = HeaderMap::from_iter([(name.clone(), value.parse().unwrap())]);
         links.rewrite_headers(&mut headers);
         headers[name].to_str().unwrap().to_owned()
@@ -176,8 +221,14 @@ mod tests {
             ("https://a.example", "//a.example/y", "http://node:7878/proxy/u/y"),
             ("https://a.example/api", "/api/y", "http://node:7878/proxy/u/y"),
             ("https://a.example/api", "https://a.example/api?y", "http://node:7878/proxy/u?y"),
+            ("https://a.example", "../../other/y", "http://node:7878/proxy/u/other/y"),
+            ("https://a.example", "https://a.example/../y", "http://node:7878/proxy/u/y"),
             // Not within the upstream, or relative to the request.
-            ("https://a.example/api", "/apis/y", "/apis/y"),
+            ("https://a.example/api", "/apis/y", "https://a.example/apis/y"),
+            ("https://a.example/api", "/proxy/other/y", "https://a.example/proxy/other/y"),
+            ("https://a.example/api", "../../other/y", "https://a.example/other/y"),
+            ("https://a.example/api", "/api/%2e%2e/other", "https://a.example/other"),
+            ("https://a.example", "//b.example/y", "https://b.example/y"),
             ("https://a.example", "https://b.example/y", "https://b.example/y"),
             ("https://a.example", "http://a.example/y", "http://a.example/y"),
             ("https://a.example", "y?b=c", "y?b=c"),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import ssl
 import sys
 import threading
 import time
@@ -48,7 +49,11 @@ class Emulator:
     """A running platform. It allows ``limit`` calls in any ``window`` of seconds."""
 
     def __init__(
-        self, reply: Callable[[Seen], Reply], limit: int = 1_000_000, window: float = 1
+        self,
+        reply: Callable[[Seen], Reply],
+        limit: int = 1_000_000,
+        window: float = 1,
+        tls: ssl.SSLContext | None = None,
     ) -> None:
         self.seen: list[Seen] = []
         self.refused = 0
@@ -57,13 +62,16 @@ class Emulator:
         self._accepted: deque[float] = deque()
         self._lock = threading.Lock()
         self._server = _Server(("127.0.0.1", 0), _handler(self))
+        self._scheme = "https" if tls else "http"
+        if tls:
+            self._server.socket = tls.wrap_socket(self._server.socket, server_side=True)
         self._thread = threading.Thread(target=self._server.serve_forever, args=(0.05,))
         self._thread.start()
 
     @property
     def url(self) -> str:
         """The URL without a slash at the end."""
-        return f"http://127.0.0.1:{self._server.server_address[1]}"
+        return f"{self._scheme}://127.0.0.1:{self._server.server_address[1]}"
 
     def answer(self, seen: Seen) -> Reply:
         """Records a request, and decides its response."""
