@@ -34,6 +34,7 @@ smoke-deploy: $(KUBERNETES_BINARY) clients/python/.venv/installed $(PROMETHEUS) 
 .PHONY: smoke-sdks
 smoke-sdks: $(SMOKE) sdks
 	cd tests/platforms/sdks && $(PYTEST) -n 2 --dist loadfile test_openai.py test_javascript.py \
+		test_cookies.py test_secrets.py \
 		test_presets.py::test_one_call_meets_a_block_of_the_platform \
 		test_presets.py::test_every_preset_has_an_emulator_and_a_workload
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::{StateError, fetch_page};
 use crate::cli::admin::{self, CommandError, NodesArgs, json_line, printable};
 use crate::export::line::{End, Header, Line};
+use crate::gateway::check_keys;
 use crate::settings::wall_clock;
 use crate::spelling::duration as span;
 use crate::wire::fields::to_duration;
@@ -21,8 +22,8 @@ pub(crate) struct ExportArgs {
     /// Leave out the charges of limits with a shorter window, but no calls in flight [default: 60s]
     #[arg(long, value_name = "SPAN", value_parser = span, allow_hyphen_values = true)]
     min_window: Option<Duration>,
-    /// Also print the secret keys of upstreams, without which the charges of each credential are
-    /// lost; needs the role operator
+    /// Also print the keys in the paths of upstreams, and those without which the charges of each
+    /// credential are lost; needs the role operator
     #[arg(long)]
     with_secrets: bool,
     #[command(flatten)]
@@ -66,8 +67,14 @@ pub(crate) async fn export(args: ExportArgs) -> Result<(), StateError> {
 }
 
 fn warn_of_missing_key(entry: &v1::StateEntry) {
-    if let Some(Entry::Upstream(upstream)) = &entry.entry
-        && upstream.limit_by.iter().any(|part| part == "credential")
+    let Some(Entry::Upstream(upstream)) = &entry.entry else { return };
+    if check_keys(upstream).is_err() {
+        admin::warn(&format!(
+            "upstream {} has a key in a path; another cluster can import it only if you export \
+             with --with-secrets",
+            upstream.name
+        ));
+    } else if upstream.limit_by.iter().any(|part| part == "credential")
         && entry.credential_key.is_empty()
     {
         admin::warn(&format!(

@@ -68,20 +68,28 @@ pub(crate) async fn import(args: ImportArgs) -> Result<(), StateError> {
     let mut done = 0;
     let mut skipped = 0;
     let mut warnings = Vec::new();
+    let mut of_upstreams = Vec::new();
     // Pauses come first, because callers may be served meanwhile.
     for entries in export.pauses.iter().chain(settings.iter()).chain(export.charges.iter()) {
         let count = entries.len();
-        let response = match send(&nodes, request(&export, entries)).await {
+        let request = request(&export, entries);
+        let is_upstream = |entry: &v1::StateEntry| matches!(entry.entry, Some(Entry::Upstream(_)));
+        let has_upstreams = request.entries.iter().any(is_upstream);
+        let response = match send(&nodes, request).await {
             Ok(response) => response,
             Err(source @ CommandError::Refused { .. }) if done == 0 => return Err(source.into()),
             Err(source) => return Err(StateError::Interrupted { done, total, source }),
         };
         done += count;
         skipped += u64::from(response.skipped);
-        // They are about the cluster, so the last ones include the earlier.
-        warnings = response.warnings;
+        if has_upstreams {
+            of_upstreams.extend(response.warnings);
+        } else {
+            // They are about the cluster, so the last ones include the earlier.
+            warnings = response.warnings;
+        }
     }
-    for warning in export.warnings.iter().chain(&warnings) {
+    for warning in export.warnings.iter().chain(&of_upstreams).chain(&warnings) {
         admin::warn(warning);
     }
     Ok(admin::write(&summary(&export, skipped, json)?)?)

@@ -16,6 +16,7 @@ use super::table::{Row, table};
 use crate::engine::accounting::ledger::UpstreamName;
 use crate::gateway::{
     JsonNamedUpstream, JsonUpstreamSet, JsonUpstreams, Upstream, clarify_routes, parse_upstream,
+    without_keys,
 };
 use crate::settings::presets;
 use crate::spelling::{Redacted, without_secrets};
@@ -156,7 +157,7 @@ async fn set(args: SetArgs) -> Result<(), CommandError> {
         json_line(&JsonUpstreamSet { has_replaced, warnings })?
     } else {
         let before = if has_replaced { ", replacing the previous definition" } else { "" };
-        let url = &upstream.url;
+        let url = without_keys(&upstream.url);
         let limits = limits(&upstream);
         let source = source.unwrap_or_default();
         format!("/proxy/{name}/ forwards to {url}; limits: {limits}{before}\n{source}")

@@ -9,9 +9,11 @@ use crate::admin::{Admin, AdminError};
 use crate::engine::accounting::ledger::{
     ExportRequest, Import, MAX_POLICIES, MAX_UPSTREAMS, Setting, StateEntry,
 };
-use crate::gateway::{GatewayConfig, encode_upstream};
+use crate::gateway::{GatewayConfig, Upstreams, check_keys, encode_upstream, hide_keys};
 use crate::serving::Problem;
+use crate::spelling::Redacted;
 use crate::wire::fields::{BadField, parse_duration};
+use crate::wire::v1::state_entry::Entry;
 use crate::wire::{state as wire, v1};
 
 /// A new cluster soon outlasts the charges of shorter windows.
@@ -37,7 +39,7 @@ pub(super) async fn export(
     let entries = page.entries.iter().map(if with_secrets {
         wire::to_entry_with_key
     } else {
-        wire::to_entry
+        to_entry_without_keys
     });
     Ok(v1::ExportStateResponse {
         cluster: admin.cluster_id(),
@@ -46,9 +48,18 @@ pub(super) async fn export(
     })
 }
 
+fn to_entry_without_keys(entry: &StateEntry) -> Result<v1::StateEntry, BadField> {
+    let mut message = wire::to_entry(entry)?;
+    if let Some(Entry::Upstream(upstream)) = &mut message.entry {
+        hide_keys(upstream);
+    }
+    Ok(message)
+}
+
 pub(super) async fn import(
     admin: &Admin,
     gateway: &GatewayConfig,
+    upstreams: &Upstreams,
     request: v1::ImportStateRequest,
 ) -> Result<v1::ImportStateResponse, Problem> {
     if request.export_id.is_empty() {
@@ -56,7 +67,17 @@ pub(super) async fn import(
     }
     let fingerprint = wire::fingerprint(&request.encode_to_vec());
     let count = request.entries.len();
-    let entries = request.entries.into_iter().enumerate().map(|(index, entry)| {
+    let mut entries: Vec<_> = request.entries.into_iter().enumerate().collect();
+    // The other entries protect limits, so an upstream that lacks a key does not fail the import.
+    let mut warnings = Vec::new();
+    entries.retain_mut(|(_, entry)| {
+        let Some(Entry::Upstream(upstream)) = &mut entry.entry else { return true };
+        upstreams.restore_keys(upstream);
+        let Err(bad) = check_keys(upstream) else { return true };
+        warnings.push(format!("upstream {} is left out: {bad}", Redacted::new(&upstream.name)));
+        false
+    });
+    let entries = entries.into_iter().map(|(index, entry)| {
         let parsed = wire::parse_entry(entry, |upstream| encode_upstream(upstream, gateway));
         parsed.map_err(|bad| bad.within_item("entries", index))
     });
@@ -72,11 +93,9 @@ pub(super) async fn import(
         .iter()
         .any(|entry| matches!(entry, StateEntry::Setting { setting: Setting::Upstream(..), .. }));
     let merged = admin.import(Import { fingerprint, entries }).await.map_err(failed)?;
+    warnings.extend(beyond_max_keys(merged.weight, admin.max_keys()));
     match merged.refused {
-        0 => Ok(v1::ImportStateResponse {
-            skipped: merged.skipped.saturating_add(own),
-            warnings: Vec::from_iter(beyond_max_keys(merged.weight, admin.max_keys())),
-        }),
+        0 => Ok(v1::ImportStateResponse { skipped: merged.skipped.saturating_add(own), warnings }),
         _ if has_upstreams && admin.upstreams().borrow().iter().count() >= MAX_UPSTREAMS => {
             Err(failed(AdminError::TooManyUpstreams { max: MAX_UPSTREAMS }))
         }

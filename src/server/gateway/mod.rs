@@ -13,10 +13,10 @@
 //! For some upstreams, waiting requests are merged into one: see `batch`.
 //!
 //! Promises: a request is sent only with a slot of its connection and its scopes, and only to
-//! permitted addresses. No header, query or body is logged or stored, except for the parts that
-//! name a connection, a scope or a tenant.
+//! permitted addresses. No header, path, query or body is logged or stored, except for the parts
+//! that name a connection, a scope or a tenant.
 //! Must not: change requests and responses, except for headers that concern the gateway, links to
-//! the upstream, and the bodies that it merges.
+//! the upstream, where cookies apply, and the bodies that it merges.
 
 mod batch;
 mod call;
@@ -67,6 +67,8 @@ pub use self::upstream::json::json_name;
 pub use self::upstream::json::{
     JsonNamedUpstream, JsonUpstream, JsonUpstreamSet, JsonUpstreams, json_field,
 };
+pub(crate) use self::upstream::keys::hide_keys;
+pub use self::upstream::keys::{check_keys, without_keys};
 pub(crate) use self::upstream::registry::Upstreams;
 #[cfg(any(test, fuzzing))]
 pub use self::upstream::routes::check_route_pattern;

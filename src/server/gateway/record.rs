@@ -102,7 +102,10 @@ pub(super) struct Record {
     /// The scope that has kept the request from being sent.
     pub blocked_by: Option<String>,
     pub method: Method,
+    /// It may have a key, and is never shown.
     pub path: String,
+    /// The position of the request's route among those of its upstream.
+    pub route: Option<usize>,
     pub status: Option<StatusCode>,
     pub waited: Duration,
     /// How many bytes of the body were read before the request waited.
@@ -138,6 +141,7 @@ impl Record {
             blocked_by: None,
             method,
             path: String::new(),
+            route: None,
             status: None,
             waited: Duration::ZERO,
             request_bytes: 0,
@@ -230,7 +234,7 @@ impl Drop for Record {
             tenant = scoping.and_then(Scoping::tenant).map(Tenant::key),
             blocked_by = self.blocked_by,
             method = %self.method,
-            path = self.path,
+            route = self.route,
             status = self.status.map(|status| status.as_u16()),
             outcome = ?self.outcome,
             waited = ?self.waited,

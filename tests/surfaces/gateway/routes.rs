@@ -134,7 +134,7 @@ async fn a_caller_can_name_only_so_many_queues() {
     assert!(refused.body.contains("BOUND_REACHED"), "{refused:?}");
     assert!(refused.body.contains("max_queues of the route is reached: 2"), "{refused:?}");
     check(&node, &[("GET /a", 200), ("GET /c?key=other", 200)]).await;
-    check(&node, &[(&format!("GET /{}?key=other", "x".repeat(300)), 400)]).await;
+    check(&node, &[(&format!("GET /{}?key=other", "x-".repeat(150)), 400)]).await;
     assert_eq!(connections(&node).await.len(), 3);
 }
 

@@ -242,6 +242,7 @@ impl AdminService for AdminApi {
     ) -> Result<Response<v1::SetUpstreamResponse>, Status> {
         let upstream = request.into_inner().upstream;
         let mut upstream = upstream.ok_or_else(|| Problem::from(BadField::missing("upstream")))?;
+        self.upstreams.restore_keys(&mut upstream);
         let warnings = clarify_routes(&mut upstream);
         let (name, upstream) = encode_upstream(upstream, &self.gateway)
             .map_err(|bad| Problem::from(bad.within("upstream")))?;
@@ -260,7 +261,7 @@ impl AdminService for AdminApi {
         let name = parse_upstream_name(&request.into_inner().name)?;
         let upstream = self.upstreams.get(name.as_str());
         let upstream = upstream.ok_or_else(|| Problem::unknown_upstream(&name))?;
-        let upstream = Some(upstream.message.clone());
+        let upstream = Some(upstream.without_keys());
         Ok(Response::new(v1::GetUpstreamResponse { upstream }))
     }
 
@@ -269,7 +270,7 @@ impl AdminService for AdminApi {
         _: Request<v1::ListUpstreamsRequest>,
     ) -> Result<Response<v1::ListUpstreamsResponse>, Status> {
         let upstreams = self.upstreams.list();
-        let upstreams = upstreams.iter().map(|(_, upstream)| upstream.message.clone());
+        let upstreams = upstreams.iter().map(|(_, upstream)| upstream.without_keys());
         Ok(Response::new(v1::ListUpstreamsResponse { upstreams: upstreams.collect() }))
     }
 

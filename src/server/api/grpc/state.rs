@@ -7,7 +7,7 @@ use tonic::{Request, Response, Status};
 use crate::admin::Admin;
 use crate::api::access::AuthorizedCaller;
 use crate::api::{ApiServices, state};
-use crate::gateway::GatewayConfig;
+use crate::gateway::{GatewayConfig, Upstreams};
 use crate::wire::v1;
 use crate::wire::v1::state_service_server::StateService;
 
@@ -15,11 +15,16 @@ use crate::wire::v1::state_service_server::StateService;
 pub(super) struct StateApi {
     admin: Admin,
     gateway: Arc<GatewayConfig>,
+    upstreams: Upstreams,
 }
 
 impl StateApi {
     pub(super) fn new(api: &ApiServices) -> Self {
-        Self { admin: api.admin.clone(), gateway: Arc::clone(&api.gateway) }
+        Self {
+            admin: api.admin.clone(),
+            gateway: Arc::clone(&api.gateway),
+            upstreams: api.upstreams.clone(),
+        }
     }
 }
 
@@ -37,6 +42,7 @@ impl StateService for StateApi {
         &self,
         request: Request<v1::ImportStateRequest>,
     ) -> Result<Response<v1::ImportStateResponse>, Status> {
-        Ok(Response::new(state::import(&self.admin, &self.gateway, request.into_inner()).await?))
+        let Self { admin, gateway, upstreams } = self;
+        Ok(Response::new(state::import(admin, gateway, upstreams, request.into_inner()).await?))
     }
 }

@@ -58,7 +58,8 @@ async fn list(
 ) -> Result<Json<JsonUpstreams>, HttpError> {
     query.allow_only(&[])?;
     let upstreams = shared.upstreams.list();
-    let upstreams = upstreams.iter().map(|(name, one)| JsonNamedUpstream::new(name, one));
+    let upstreams =
+        upstreams.iter().map(|(name, one)| JsonNamedUpstream::new(name, one).without_keys());
     Ok(Json(JsonUpstreams { upstreams: upstreams.collect() }))
 }
 
@@ -69,7 +70,7 @@ async fn get(
     let name = parse_name(&name)?;
     let upstream = shared.upstreams.get(name.as_str());
     let upstream = upstream.ok_or_else(|| Problem::unknown_upstream(&name))?;
-    Ok(Json(JsonNamedUpstream::new(&name, &upstream)))
+    Ok(Json(JsonNamedUpstream::new(&name, &upstream).without_keys()))
 }
 
 async fn set(
@@ -78,6 +79,7 @@ async fn set(
     JsonBody(body): JsonBody<JsonUpstream>,
 ) -> Result<Json<JsonUpstreamSet>, HttpError> {
     let mut message = body.into_message(name)?;
+    shared.upstreams.restore_keys(&mut message);
     let warnings = clarify_routes(&mut message).iter().map(ToString::to_string).collect();
     let (name, upstream) = encode_upstream(message, &shared.gateway)
         .map_err(|BadField { field, rule }| BadField { field: json_field(&field), rule })?;

@@ -7,6 +7,7 @@ use super::json_array::{JsonArray, Pointer};
 use super::trapi::Trapi;
 use crate::gateway::upstream::field::{checked_span, complete};
 use crate::gateway::upstream::fields::{DEFAULT_ID, DEFAULT_IDS, DEFAULT_MAX_IDS, MAX_PATH_BYTES};
+use crate::gateway::without_keys;
 use crate::spelling::Redacted;
 use crate::wire::fields::{BadField, to_duration};
 use crate::wire::v1;
@@ -100,7 +101,7 @@ impl Batching {
         };
         let path = std::mem::take(&mut message.path);
         if !path.starts_with('/') || path.len() > MAX_PATH_BYTES || path.contains(['?', '#', ' ']) {
-            let shown = Redacted::new(&path);
+            let shown = Redacted::new(&without_keys(&path));
             let rule = format!("is {shown:?}: must be a path such as /query, without a query");
             return Err(BadField::new("path", rule));
         }

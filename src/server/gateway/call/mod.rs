@@ -33,6 +33,7 @@ use super::request::route::Route;
 use super::response::cookies;
 use super::response::early::ErrorFormat;
 use super::tokens::{Addressed, Content, Operation};
+use super::upstream::keys::without_keys;
 use super::upstream::routes::overriding;
 use super::waiting::Wanted;
 use super::waiting::queue::Turns;
@@ -71,10 +72,10 @@ pub(super) struct Call {
 
 impl fmt::Debug for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { method, uri, request_id, .. } = self;
+        let Self { method, request_id, .. } = self;
         let mut call = f.debug_struct("Call");
-        // The query may have a key.
-        call.field("method", method).field("path", &uri.path()).field("request_id", request_id);
+        // The path and the query may have a key.
+        call.field("method", method).field("request_id", request_id);
         call.finish_non_exhaustive()
     }
 }
@@ -228,6 +229,7 @@ fn wanted(
     let Naming { route, matched, headers, reader, .. } = *naming;
     let (key, queue) = naming.connection(gateway, upstream, record)?;
     record.connection = Some(key.clone());
+    record.route = matched.map(|matched| matched.index);
     let scoping = naming.scoping(upstream, record.is_relayed)?;
     record.scoping.clone_from(&scoping);
     let addressed = Addressed { key: &key, path: &route.rest, headers };
@@ -248,7 +250,9 @@ fn wanted(
 }
 
 fn server(upstream: &Upstream, config: &GatewayConfig) -> Result<Origin, BadField> {
-    let invalid = || BadField::new("url", format!("is {:?}: must be an http URL", upstream.url));
+    let invalid = || {
+        BadField::new("url", format!("is {:?}: must be an http URL", without_keys(&upstream.url)))
+    };
     Origin::of(&upstream.uri, config).ok_or_else(invalid)
 }
 

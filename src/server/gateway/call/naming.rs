@@ -10,7 +10,7 @@ use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::rate::RateLimit;
 use crate::engine::model::scope::Scoping;
 use crate::gateway::record::Record;
-use crate::gateway::request::connection::{Parts, connection_name};
+use crate::gateway::request::connection::{Parts, connection_name, shown_segment};
 use crate::gateway::request::field::Fields;
 use crate::gateway::request::named_queues::Allowance;
 use crate::gateway::request::route::Route;
@@ -52,7 +52,9 @@ impl Naming<'_> {
         let by_parts;
         let caller = match &route.caller {
             // Another node names the connection that it has found for its caller.
-            Some(connection) if record.is_relayed => caller_in(connection, queue.as_deref()),
+            Some(connection) if record.is_relayed => {
+                caller_in(upstream, connection, queue.as_deref())
+            }
             Some(_) if upstream.no_caller_queues => {
                 let rule = "names a caller after @, which this upstream does not allow: remove it";
                 return Err(BadField::new("path", rule).into());
@@ -111,7 +113,7 @@ impl Call {
     /// caller's requests without a route, and those of its queues with a fixed name.
     pub(in crate::gateway) fn account_keys(&self) -> Vec<ConnectionKey> {
         let own = self.wanted.connection.key();
-        let caller = caller_in(own.connection(), self.wanted.queue.as_deref());
+        let caller = caller_in(&self.upstream, own.connection(), self.wanted.queue.as_deref());
         let queues = self.upstream.routes.fixed_queues().map(Some).chain([None]);
         let others = queues.filter_map(|queue| key(&self.upstream, caller, queue.as_deref()).ok());
         let mut keys: Vec<_> = others.chain([own.clone()]).collect();
@@ -124,7 +126,7 @@ impl Call {
 fn key(upstream: &Upstream, caller: &str, queue: Option<&str>) -> Result<ConnectionKey, BadField> {
     let key = match queue {
         Some(queue) if !caller.is_empty() => {
-            ConnectionKey::new(&upstream.platform, &[caller, queue].join("/"))
+            ConnectionKey::new(&upstream.platform, &[caller, &shown(upstream, queue)].join("/"))
         }
         Some(_) | None => ConnectionKey::new(&upstream.platform, caller),
     };
@@ -132,6 +134,12 @@ fn key(upstream: &Upstream, caller: &str, queue: Option<&str>) -> Result<Connect
 }
 
 /// The caller in the name of a connection that [`key`] has made.
-fn caller_in<'a>(connection: &'a str, queue: Option<&str>) -> &'a str {
-    queue.and_then(|queue| connection.strip_suffix(queue)?.strip_suffix('/')).unwrap_or(connection)
+fn caller_in<'a>(upstream: &Upstream, connection: &'a str, queue: Option<&str>) -> &'a str {
+    let caller = |queue| connection.strip_suffix(&shown(upstream, queue))?.strip_suffix('/');
+    queue.and_then(caller).unwrap_or(connection)
+}
+
+/// A queue as it appears in the name of a connection.
+fn shown(upstream: &Upstream, queue: &str) -> String {
+    upstream.routes.map_values(queue, |name, value| shown_segment(upstream, name, value))
 }

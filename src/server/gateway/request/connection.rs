@@ -2,6 +2,7 @@
 
 use axum::http::{HeaderMap, header};
 
+use crate::gateway::upstream::keys::looks_like_key;
 use crate::gateway::upstream::{ConnectionPart, Upstream};
 use crate::wire::fields::BadField;
 
@@ -117,6 +118,21 @@ fn is_credential(name: &str) -> bool {
 
 pub(super) fn is_secret(name: &str) -> bool {
     SECRET_NAMES.iter().any(|part| name.contains(part))
+}
+
+/// The segment `{name}` of a path as it appears in a name: hashed if it may be a key.
+///
+/// Operators address connections and scopes by ids, so these stay readable: by the name of the
+/// segment, or because they are hexadecimal, which most ids are and few keys.
+pub(in crate::gateway) fn shown_segment(upstream: &Upstream, name: &str, value: &str) -> String {
+    let name = name.to_ascii_lowercase();
+    let is_hexadecimal = value.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-');
+    let may_be_key = ["bot", "hook"].iter().any(|word| name.contains(word))
+        || (looks_like_key(value) && !is_hexadecimal);
+    if is_secret(&name) || (may_be_key && !name.ends_with("id")) {
+        return hash_of(upstream, value.as_bytes());
+    }
+    value.to_owned()
 }
 
 fn value<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a [u8]> {

@@ -6,11 +6,12 @@
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method};
 use percent_encoding::{AsciiSet, CONTROLS, percent_encode};
 
-use super::connection::{ABSENT, Parts, hash_of, is_secret, part_value};
+use super::connection::{ABSENT, Parts, hash_of, is_secret, part_value, shown_segment};
 use super::field::Fields;
 use crate::engine::model::key::MAX_PART_BYTES;
 use crate::engine::model::scope::{Scope, ScopeName, Scoping, Tenant};
 use crate::gateway::upstream::Upstream;
+use crate::gateway::upstream::keys::replace_keys;
 use crate::gateway::upstream::part::{ConnectionPart, ScopePart};
 use crate::gateway::upstream::routes::Matched;
 use crate::wire::fields::BadField;
@@ -106,11 +107,13 @@ impl Sources<'_> {
             // Platforms answer HEAD as they answer GET, and count it alike.
             ScopePart::Method if self.method == Method::HEAD => Some(Method::GET.to_string()),
             ScopePart::Method => Some(escaped(&self.method.as_str().to_ascii_uppercase())),
-            ScopePart::Route => self.matched.map(|matched| matched.route.label.clone()),
+            ScopePart::Route => self.matched.map(|matched| {
+                replace_keys(&matched.route.label, |key| hash_of(self.upstream, key.as_bytes()))
+            }),
             ScopePart::Path(name) => self
                 .matched
                 .and_then(|matched| matched.segment(name))
-                .map(|value| shown(name, value)),
+                .map(|value| shown_segment(self.upstream, name, &value)),
             ScopePart::Field(name) => {
                 let value = only(name, self.fields.values(name))?;
                 value.map(|value| shown(name, escaped(value)))

@@ -6,6 +6,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::Upstream;
 use super::field::{Declared, Field, FieldMut, Notation, Object, Objects};
+use super::keys::hide_keys;
 use crate::engine::accounting::ledger::UpstreamName;
 use crate::wire::fields::{BadField, parse_limit, to_duration, to_limit};
 use crate::wire::json::JsonLimit;
@@ -75,6 +76,12 @@ impl JsonNamedUpstream {
             message.min_niceness.take_if(|_| upstream.min_niceness == upstream.niceness);
         }
         Self { name: name.to_string(), upstream: JsonUpstream { message, invalid: None } }
+    }
+
+    /// Hides the keys in its paths.
+    pub(crate) fn without_keys(mut self) -> Self {
+        hide_keys(&mut self.upstream.message);
+        self
     }
 
     /// The definition without the name.

@@ -7,6 +7,7 @@ pub(super) mod fairness;
 pub(super) mod field;
 pub(super) mod fields;
 pub(super) mod json;
+pub(super) mod keys;
 pub(super) mod part;
 pub(super) mod registry;
 pub(super) mod routes;
@@ -32,7 +33,7 @@ use crate::wire::v1;
 /// A platform that the gateway forwards requests to.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Upstream {
-    /// The definition with all defaults, as the ledger stores it and the API shows it. The other
+    /// The definition with all defaults, as the ledger stores it. It may have keys. The other
     /// fields are parts of it, in the types that the gateway works with.
     pub message: v1::Upstream,
     /// Scheme, host, port and path prefix, without a slash at the end.
@@ -92,6 +93,13 @@ pub struct Upstream {
 }
 
 impl Upstream {
+    /// The definition as the API shows it.
+    pub(crate) fn without_keys(&self) -> v1::Upstream {
+        let mut message = self.message.clone();
+        keys::hide_keys(&mut message);
+        message
+    }
+
     /// What the requests in the queue of a route declare, or those without such a queue.
     pub(super) fn limits_of(&self, queue: Option<&str>) -> &Limits {
         queue.and_then(|queue| self.routes.limits_of(queue)).unwrap_or(&self.limits)

@@ -11,6 +11,7 @@ use parking_lot::RwLock;
 use tokio::sync::watch;
 
 use super::definition::decode_upstream;
+use super::keys::restore_keys;
 use super::routes::notation::doubts;
 use crate::admin::Admin;
 use crate::engine::accounting::ledger::{
@@ -21,6 +22,7 @@ use crate::engine::model::scope::Scoping;
 use crate::engine::scheduling::acquire_request::AcquireRequest;
 use crate::events;
 use crate::gateway::Upstream;
+use crate::wire::v1;
 
 /// The upstreams that are registered in the cluster. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -51,6 +53,13 @@ impl Upstreams {
             return upstream.clone();
         }
         self.decode(name, registered)
+    }
+
+    /// Completes a definition that was read without its keys, from the upstream that it replaces.
+    pub(crate) fn restore_keys(&self, upstream: &mut v1::Upstream) {
+        if let Some(registered) = self.get(&upstream.name) {
+            restore_keys(upstream, registered.message.clone());
+        }
     }
 
     /// All upstreams, in the order of their names.
@@ -121,7 +130,7 @@ impl Upstreams {
         if let Some(warning) = batching.and_then(|batching| batching.format.warning()) {
             events::warn!(upstream = name, "{warning}");
         }
-        for doubt in upstream.iter().flat_map(|upstream| doubts(&upstream.message)) {
+        for doubt in upstream.iter().flat_map(|upstream| doubts(&upstream.without_keys())) {
             events::warn!(upstream = name, "{doubt}");
         }
         let mut decoded = self.decoded.write();

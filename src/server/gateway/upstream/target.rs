@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use thiserror::Error;
 use url::Url;
 
+use super::keys::without_keys;
 use crate::gateway::GatewayConfig;
 use crate::gateway::client::address::is_public;
 use crate::spelling::Redacted;
@@ -45,7 +46,7 @@ pub fn parse_url(text: &str) -> Result<String, InvalidUrl> {
     if authority.is_some_and(|authority| authority.contains('@')) {
         return Err(InvalidUrl::User);
     }
-    let not_http = || InvalidUrl::NotHttp { url: Redacted::new(text) };
+    let not_http = || InvalidUrl::NotHttp { url: shown(text) };
     // `Url` would drop some of these characters.
     if text.contains(|letter: char| letter.is_control() || letter.is_whitespace()) {
         return Err(not_http());
@@ -56,7 +57,7 @@ pub fn parse_url(text: &str) -> Result<String, InvalidUrl> {
         return Err(not_http());
     }
     if url.query().is_some() || url.fragment().is_some() {
-        return Err(InvalidUrl::Query { url: Redacted::new(text) });
+        return Err(InvalidUrl::Query { url: shown(text) });
     }
     Ok(url.as_str().trim_end_matches('/').to_owned())
 }
@@ -67,21 +68,25 @@ pub fn parse_url(text: &str) -> Result<String, InvalidUrl> {
 /// # Errors
 /// If its host is not allowed, and it uses plain HTTP or has an address that is not public.
 pub(crate) fn check_target(url: &str, config: &GatewayConfig) -> Result<(), InvalidUrl> {
-    let invalid = |_| InvalidUrl::NotHttp { url: Redacted::new(url) };
+    let invalid = |_| InvalidUrl::NotHttp { url: shown(url) };
     let parsed = Url::parse(url).map_err(invalid)?;
     let host = parsed.host_str().unwrap_or_default();
     if config.allows(host) {
         return Ok(());
     }
     if parsed.scheme() == "http" {
-        return Err(InvalidUrl::Plain { url: Redacted::new(url) });
+        return Err(InvalidUrl::Plain { url: shown(url) });
     }
     match host.trim_matches(['[', ']']).parse() {
         Ok(address) if !is_public(address) => {
-            Err(InvalidUrl::NotPublic { url: Redacted::new(url), address })
+            Err(InvalidUrl::NotPublic { url: shown(url), address })
         }
         Ok(_) | Err(_) => Ok(()),
     }
+}
+
+fn shown(url: &str) -> Redacted {
+    Redacted::new(&without_keys(&Redacted::long(url).unescaped()))
 }
 
 #[cfg(test)]

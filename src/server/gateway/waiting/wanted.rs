@@ -20,7 +20,7 @@ use crate::gateway::tokens::{OpenCall, Prompt};
 #[derive(Debug, Clone)]
 pub(in crate::gateway) struct Wanted {
     pub connection: Connection,
-    /// The queue of the request's route, which ends the name of the connection.
+    /// The queue of the request's route, which may have a key and is never shown.
     pub queue: Option<Arc<str>>,
     pub scoping: Option<Scoping>,
     pub label: Option<Label>,

@@ -10,6 +10,7 @@ use prost::Message as _;
 use super::fairness::Fairness;
 use super::field::{checked_span, complete};
 use super::fields::{DEFAULT_NICENESS, MAX_MODEL_GROUPS, MAX_TEXT_BYTES};
+use super::keys::check_keys;
 use super::part::ScopePart;
 use super::routes::Routes;
 use super::scopes::Scopes;
@@ -42,6 +43,7 @@ pub fn encode_upstream(
     message: v1::Upstream,
     config: &GatewayConfig,
 ) -> Result<(UpstreamName, RegisteredUpstream), BadField> {
+    check_keys(&message)?;
     let (name, upstream) = parse_upstream(message)?;
     check_target(&upstream.url, config).map_err(|bad| BadField::new("url", bad))?;
     Ok((name, encode(&upstream)?))

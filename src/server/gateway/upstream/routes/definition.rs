@@ -14,6 +14,7 @@ use crate::engine::model::rate::{Limits, RateLimit};
 use crate::gateway::upstream::definition::{declared_limits, parse_rate_limits};
 use crate::gateway::upstream::field::complete;
 use crate::gateway::upstream::fields::{MAX_PATTERN_BYTES, MAX_ROUTES, MAX_TEXT_BYTES};
+use crate::gateway::upstream::keys::without_keys;
 use crate::gateway::upstream::part::ScopePart;
 use crate::gateway::upstream::scopes::ScopeRule;
 use crate::spelling::Redacted;
@@ -203,7 +204,7 @@ pub(in crate::gateway::upstream) fn parse_text<T>(
         return Err(BadField::new(field, rule));
     }
     parse(text).map_err(|rule| {
-        let shown = Redacted::new(text);
+        let shown = Redacted::new(&without_keys(text));
         BadField::new(field, format!("is {shown:?}: {rule}"))
     })
 }

@@ -115,6 +115,17 @@ impl Routes {
         self.queues.iter().any(|queues| queues.names.has(queue))
     }
 
+    /// Rewrites the name of a queue: `shown` gets each segment from the path, after its name. The
+    /// result is the same for all routes that lead to the queue.
+    pub(in crate::gateway) fn map_values(
+        &self,
+        queue: &str,
+        shown: impl Fn(&str, &str) -> String,
+    ) -> String {
+        let claimed = self.queues.iter().find(|queues| queues.names.has(queue));
+        claimed.map_or_else(|| queue.to_owned(), |queues| queues.names.map_values(queue, shown))
+    }
+
     /// The limits of a queue. `None` if it has those of the upstream.
     pub(super) fn limits_of(&self, queue: &str) -> Option<&Limits> {
         self.queues.iter().find(|queues| queues.names.has(queue))?.limits.as_ref()

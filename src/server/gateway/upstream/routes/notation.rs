@@ -14,6 +14,7 @@ use crate::engine::accounting::ledger::UpstreamDefinition;
 use crate::engine::model::warnings::of_limits;
 use crate::gateway::upstream::definition::parse_upstream;
 use crate::gateway::upstream::fields::{MAX_ROUTES, MAX_TEXT_BYTES};
+use crate::gateway::without_keys;
 use crate::wire::fields::BadField;
 use crate::wire::upstream::all_limits;
 use crate::wire::v1;
@@ -158,5 +159,5 @@ fn between(open: char, text: &str, close: char) -> Option<&str> {
 }
 
 fn start(text: &str) -> String {
-    text.chars().take(MAX_TEXT_BYTES).collect()
+    without_keys(text).chars().take(MAX_TEXT_BYTES).collect()
 }

@@ -241,6 +241,15 @@ impl Template {
         self.0.matches(Reading::new(queue, false))
     }
 
+    /// Rewrites one of the names: `shown` gets each segment from the path, after its name.
+    pub(super) fn map_values(&self, queue: &str, shown: impl Fn(&str, &str) -> String) -> String {
+        let word = |(segment, text): (&Segment, &str)| match &segment.name {
+            Some(name) => shown(name, text),
+            None => text.to_owned(),
+        };
+        self.0.segments.iter().zip(queue.split('/')).map(word).collect::<Vec<_>>().join("/")
+    }
+
     /// Whether both have the same names.
     pub(super) fn is_like(&self, other: &Self) -> bool {
         let others = other.0.segments.iter().map(|segment| &segment.choice);
