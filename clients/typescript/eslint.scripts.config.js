@@ -6,6 +6,8 @@ import tseslint from "typescript-eslint";
 import client from "./eslint.config.js";
 
 const GLOBALS = [
+  "AbortController",
+  "AbortSignal",
   "clearInterval",
   "console",
   "crypto",

@@ -1,6 +1,13 @@
-export { throttledAdapter, type AxiosOptions } from "./adaptors/axios.js";
-export { throttledFetch, type FetchOptions } from "./adaptors/fetch.js";
+export { throttledAdapter } from "./adaptors/axios.js";
+export { throttledAxios } from "./adaptors/axios_instance.js";
+export {
+  throttledFetch,
+  type FetchOptions,
+  type PlannedRequest,
+  type ThrottledFetch,
+} from "./adaptors/fetch.js";
 export type { RequestToSign } from "./adaptors/fetch_request.js";
+export { throttledGoogle, type GoogleOptions } from "./adaptors/google.js";
 export type { AdaptorOptions } from "./adaptors/limit.js";
 export { Allocation, AllocationClient, type AllocationClientOptions } from "./allocation.js";
 export type {

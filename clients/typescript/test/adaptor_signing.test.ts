@@ -1,12 +1,12 @@
-/** An adaptor's `sign` runs after the wait, and only for the origin of the first request. */
+/** `sign` and `withSlot` of the adaptor for fetch authenticate a request after its wait. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import axios from "axios";
+import OpenAI from "openai";
 
-import { throttledAdapter, throttledFetch, type RequestToSign } from "../src/index.js";
+import { throttledFetch, type RequestToSign } from "../src/index.js";
 import { FakeTurnstile } from "../src/testing/index.js";
-import { hourly, redirect, startPlatform } from "./support/http_platform.js";
+import { checkUsed, hourly, redirect, startPlatform } from "./support/http_platform.js";
 import { until } from "./support/processes.js";
 
 /** Lets an hour pass while a request waits. */
@@ -42,30 +42,37 @@ test("fetch signs a Request without consuming its body or its headers", async (t
   assert.deepEqual([headers["x-bytes"], headers["a"], body], ["4", "1", "text"]);
 });
 
-test("axios runs an interceptor after the wait", async (t) => {
-  const platform = await startPlatform(t);
-  const [fake, one] = [new FakeTurnstile(), hourly()];
-  await fake.penalize(one, 3600);
-  const adapter = throttledAdapter(fake, one, axios.getAdapter("http"), {
-    sign: (config) => {
-      config.headers.set("authorization", `at ${String(fake.grants.at(-1)?.atSeconds)}`);
-      return config;
-    },
-  });
-  await afterAnHour(fake, axios.get(platform.url, { adapter, proxy: false }));
-  assert.equal(platform.seen[0]?.headers.authorization, "at 3600");
+test("sign never replaces the credential of a call, and its error shows neither", async (t) => {
+  const { url, seen } = await startPlatform(t);
+  for (const name of ["authorization", "cookie", "x-api-key"]) {
+    const sign = () => ({ [name]: "of-alice" });
+    const fetch = throttledFetch(new FakeTurnstile(), hourly(), { sign });
+    await assert.rejects(fetch(url, { headers: { [name]: "of-bob" } }), (error: Error) => {
+      assert.doesNotMatch(error.message, /alice|bob/);
+      return error.message.startsWith(`sign would replace the header ${name}`);
+    });
+    await fetch(url, { headers: { [name]: "of-alice" } });
+    assert.equal(
+      seen
+        .splice(0)
+        .map(({ headers }) => headers[name])
+        .join(),
+      "of-alice",
+    );
+  }
 });
 
-test("a 401 after a long wait is one warning", async (t) => {
-  const { mock } = t.mock.method(process, "emitWarning", () => undefined);
-  const platform = await startPlatform(t, ...Array.from({ length: 4 }, () => ({ status: 401 })));
-  const [fake, one] = [new FakeTurnstile(), hourly(1)];
-  await throttledFetch(fake, one)(platform.url);
-  const counts = [mock.callCount()];
-  for (const options of [{ sign: () => ({}) }, {}, {}]) {
-    await afterAnHour(fake, throttledFetch(fake, one, options)(platform.url));
-    counts.push(mock.callCount());
-  }
-  assert.deepEqual(counts, [0, 0, 1, 1]);
-  assert.match(String(mock.calls[0]?.arguments[0]), /waited for 3600 s.*the option sign/);
+test("inside withSlot, an SDK gets its token after the wait, and takes one slot", async (t) => {
+  const { url, seen } = await startPlatform(t);
+  const [fake, one] = [new FakeTurnstile(), hourly()];
+  await fake.penalize(one, 3600);
+  const fetch = throttledFetch(fake, one);
+  const apiKey = () => Promise.resolve(`at ${String(fake.grants.at(-1)?.atSeconds)}`);
+  const sdk = new OpenAI({ baseURL: url, apiKey, fetch });
+  await afterAnHour(
+    fake,
+    fetch.withSlot({ url }, () => sdk.models.retrieve("small")),
+  );
+  assert.equal(seen[0]?.headers.authorization, "Bearer at 3600");
+  await checkUsed(fake, one, 1);
 });

@@ -5,12 +5,18 @@ import { PassThrough } from "node:stream";
 import { test, type TestContext } from "node:test";
 import { setImmediate } from "node:timers/promises";
 
-import axios, { AxiosError, CanceledError, type AxiosRequestConfig } from "axios";
+import axios, { CanceledError, type AxiosRequestConfig } from "axios";
 
-import { NotNowError, throttledAdapter, throttledFetch } from "../src/index.js";
+import { NotNowError, throttledAdapter, throttledAxios, throttledFetch } from "../src/index.js";
 import { FakeTurnstile } from "../src/testing/index.js";
 import { client, connection } from "./support/client.js";
-import { LIBRARIES, hourly, redirect, startPlatform } from "./support/http_platform.js";
+import {
+  AXIOS_ADAPTORS,
+  LIBRARIES,
+  hourly,
+  redirect,
+  startPlatform,
+} from "./support/http_platform.js";
 import { startNode, until, waitersOf } from "./support/processes.js";
 import "./support/mockable_clock.js";
 
@@ -88,37 +94,16 @@ test("adaptors of HTTP libraries", async (t) => {
   }
 
   for (const [redirects, what] of ["request", "redirect"].entries()) {
-    const byAxios =
-      (config: AxiosRequestConfig, inner = http) =>
-      (url: string, one: ReturnType<typeof hourly>) =>
-        axios.post(
-          url,
-          {},
-          { adapter: throttledAdapter(turnstile, one, inner), proxy: false, ...config },
-        );
-
-    for (const [name, create] of Object.entries(ENDS_OF_AXIOS)) {
-      await t.test(`axios: ${name} ends the wait of a ${what}`, async () => {
-        const [config, end, error] = create();
-        await checkEnd(redirects, byAxios(config), end, error);
-      });
+    for (const [way, adapt] of AXIOS_ADAPTORS) {
+      for (const [name, create] of Object.entries(ENDS_OF_AXIOS)) {
+        await t.test(`${way}: ${name} ends the wait of a ${what}`, async () => {
+          const [config, end, error] = create();
+          const call = (url: string, one: ReturnType<typeof hourly>) =>
+            adapt(turnstile, one).post(url, {}, { proxy: false, ...config });
+          await checkEnd(redirects, call, end, error);
+        });
+      }
     }
-
-    await t.test(`axios: the timeout ends the wait of a ${what}`, async () => {
-      const isTimeout = (error: unknown) =>
-        error instanceof AxiosError &&
-        error.code === "ECONNABORTED" &&
-        error.message === "timeout of 200ms exceeded" &&
-        error.config?.timeout === 200;
-      await checkEnd(redirects, byAxios({ timeout: 200 }), undefined, isTimeout);
-      const own = { timeoutErrorMessage: "late", transitional: { clarifyTimeoutError: true } };
-      const call = byAxios({ timeout: 50, ...own }, (config) => http(config));
-      await checkEnd(redirects, call, undefined, {
-        isAxiosError: true,
-        code: "ETIMEDOUT",
-        message: "late",
-      });
-    });
 
     await t.test(`fetch: each kind of signal ends the wait of a ${what}`, async () => {
       const byFetch = (signal: AbortSignal) => (url: string, one: ReturnType<typeof hourly>) =>
@@ -138,27 +123,34 @@ test("adaptors of HTTP libraries", async (t) => {
   }
 });
 
-for (const [redirects, what] of ["request", "redirect"].entries()) {
+const WAITS = AXIOS_ADAPTORS.flatMap(([way, adapt]) =>
+  ["request", "redirect"].map((kind, redirects) => ({
+    what: `${kind} of ${way}`,
+    adapt,
+    redirects,
+  })),
+);
+
+for (const { what, adapt, redirects } of WAITS) {
   /** Lets a request or its redirect wait for longer than its timeout. */
   const afterLongWait = async (t: TestContext, url: string) => {
     t.mock.timers.enable({ apis: ["setTimeout"] });
     const [fake, one] = [new FakeTurnstile(), connection(1, 3600)];
     if (redirects === 0) await fake.acquire(one);
-    const adapter = throttledAdapter(fake, one, http, { timeoutEndsWait: false });
-    const response = axios.get(url, { adapter, timeout: TIMEOUT_MS, proxy: false });
+    const response = adapt(fake, one).get(url, { timeout: TIMEOUT_MS, proxy: false });
     await until("it waits", () => fake.waiting.length === 1);
     t.mock.timers.tick(2 * TIMEOUT_MS);
     await fake.advance(3600);
     return { response };
   };
 
-  test(`without timeoutEndsWait, a ${what} waits for longer than its timeout`, async (t) => {
+  test(`a ${what} waits for longer than its timeout`, async (t) => {
     const { url } = await startPlatform(t, ...[redirect(302, "/b")].slice(0, redirects));
     const { status, config } = await (await afterLongWait(t, url)).response;
     assert.deepEqual([status, config.timeout], [200, TIMEOUT_MS]);
   });
 
-  test(`without timeoutEndsWait, a ${what} has its whole timeout after the wait`, async (t) => {
+  test(`a ${what} has its whole timeout after the wait`, async (t) => {
     // The headers leave with the first part of the body, which never comes.
     const answers = [redirect(302, "/b"), { body: new PassThrough() }].slice(1 - redirects);
     const { url, seen } = await startPlatform(t, ...answers);
@@ -198,14 +190,22 @@ test("a wrong option is named", () => {
     maxWaitSeconds: -1,
     maxPauseSeconds: "1h",
     tokens: true,
-    timeoutEndsWait: 0,
     throttleRedirects: 0,
     maxWait: 1,
   })) {
     const named = new RegExp(`${name} is `);
     assert.throws(() => throttledFetch(fake, one, { [name]: value }), named);
     assert.throws(() => throttledAdapter(fake, one, http, { [name]: value }), named);
+    assert.throws(() => throttledAxios(fake, one, axios, { [name]: value }), named);
   }
+  assert.throws(() => throttledAxios(fake, one, {} as never), /pass the default export of axios/);
+});
+
+test("an option that axios does not need is refused with its remedy", () => {
+  const create = (options: object) =>
+    throttledAdapter(new FakeTurnstile(), hourly(), http, options);
+  assert.throws(() => create({ timeoutEndsWait: true }), /maxWaitSeconds bounds the wait/);
+  assert.throws(() => create({ sign: () => ({}) }), /an interceptor of throttledAxios/);
 });
 
 test("a fake connection can be paused", async () => {

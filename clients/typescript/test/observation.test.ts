@@ -22,7 +22,7 @@ const WANTED = { wantsReadings: true };
 
 const WRONG: [unknown, RegExp][] = [
   [true, /^TypeError: rateLimits\[0\].follow is true: it must be an object. Pass {} to follow/],
-  ["openai", /^TypeError: rateLimits\[0\].follow is "openai": it must be an object/],
+  ["openai", /^TypeError: rateLimits\[0\].follow is a string: it must be an object/],
   [{ leave: 5 }, /follow.leave is unknown: it must be one of leavePercent, upTo, source/],
   [{ leavePercent: 100 }, /^RangeError: .*leavePercent is 100: it must be an integer from 0 to 99/],
   [{ leavePercent: 0.05 }, /leavePercent is 0.05: it must be an integer/],

@@ -16,8 +16,10 @@ COMPANIONS = {"slack7": ("axios@1.6.0", "axios@latest"), "google": ("node-fetch@
 
 def check(project, name):
     project.copy_page("sdks.md")
+    project.variables["METADATA_SERVER_DETECTION"] = "none"
     program = "recipes_over_http.mjs" if name in COMPANIONS else "recipes.mjs"
     assert "all are answered" in project.run("node", program, name)
+    assert "all are the same" in project.run("node", "same_result/compare.mjs", name)
 
 
 def test_each_recipe_names_its_versions():
@@ -25,9 +27,15 @@ def test_each_recipe_names_its_versions():
 
 
 @pytest.mark.parametrize("name", sorted(OLDEST.keys() - {"slack7"}))
-def test_retries_count_and_a_backlog_neither_fails_nor_delays_others(project, name):
+def test_a_recipe_counts_retries_keeps_a_backlog_and_changes_no_result(project, name):
     project.install()
     check(project, name)
+
+
+def test_signing_the_calls_of_googles_sdk_with_one_user_is_refused(project):
+    project.install()
+    project.variables["METADATA_SERVER_DETECTION"] = "none"
+    assert "all are refused" in project.run("node", "google_sign.mjs")
 
 
 if IS_LONG:

@@ -26,13 +26,13 @@ interface Redirected {
 }
 
 /**
- * Passes the request of a redirect to `wait`, which must call `send` or reject. With `timeoutMs`,
- * axios' timeout stops during the wait, and begins anew after it.
+ * Passes the request of a redirect to `wait`, which must call `send` or reject. A timeout of
+ * `timeoutMs` stops during the wait, and begins anew after it.
  */
 export function holdRedirect(
   options: RedirectOptions,
   wait: (send: () => void) => Promise<void>,
-  timeoutMs: number | undefined,
+  timeoutMs: number,
 ): void {
   const { agent: ownAgent, agents } = options;
   const scheme = options.protocol.slice(0, -1);

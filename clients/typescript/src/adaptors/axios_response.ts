@@ -1,4 +1,4 @@
-/** The responses and errors of axios, without importing it: a program may have any build of it. */
+/** The responses of axios, without importing it: a program may have any build of it. */
 import { Readable } from "node:stream";
 import { brotliDecompressSync, constants, unzipSync } from "node:zlib";
 
@@ -52,24 +52,4 @@ function decompressed(bytes: Uint8Array, { header }: Head): Uint8Array {
     // The adapter `fetch` has decompressed the body and kept the header.
     return bytes;
   }
-}
-
-type ErrorClass = new (message: string, code: string, config: object) => Error;
-
-/** Creates an error like those of `adapter`, which `axios.isAxiosError` recognises. */
-export async function axiosError(
-  adapter: (config: never) => Promise<unknown>,
-  ...[message, code, config]: ConstructorParameters<ErrorClass>
-): Promise<Error> {
-  if ("adapterName" in adapter && adapter.adapterName === "http") {
-    // This fails without I/O, and reveals the class `AxiosError` of the program's own axios.
-    const probe = { method: "get", url: "data:,", validateStatus: () => false };
-    const sample = await adapter(probe as never).catch((error: unknown) => error);
-    if (sample instanceof Error && "isAxiosError" in sample) {
-      return new (sample.constructor as ErrorClass)(message, code, config);
-    }
-  }
-  const fields = { name: "AxiosError", message, code };
-  const toJSON = () => fields;
-  return Object.assign(new Error(message), fields, { isAxiosError: true, config, toJSON });
 }

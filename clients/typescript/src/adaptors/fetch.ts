@@ -4,14 +4,15 @@ import { Readable } from "node:stream";
 import { parseFunction, parseOptions } from "../arguments/request.js";
 import type { Throttler } from "../throttler.js";
 import { fromNodeStream, fromWebStream, toNodeStream, toWebStream } from "./body.js";
+import { attemptFor, withEarlySlot } from "./early_slot.js";
 import { FetchRequest, type Signer } from "./fetch_request.js";
 import { withGlobalFetch, type Fetch } from "./global_fetch.js";
 import {
-  Attempt,
   Limit,
   OPTIONS,
   connectionFor,
   type AdaptorOptions,
+  type Attempt,
   type ConnectionOf,
 } from "./limit.js";
 import { either, forwardAbort } from "./signal.js";
@@ -25,11 +26,30 @@ export interface FetchOptions extends AdaptorOptions {
   /** Makes the requests. Default: the global `fetch` at the time of each request. */
   fetch?: Fetch | undefined;
   /**
-   * Returns headers to set after the wait, such as a fresh access token or a signature. It is not
-   * called for a redirect to another origin.
+   * Returns headers to add after the wait, such as a fresh access token or a signature. It is not
+   * called for a redirect to another origin. A request that has one of these headers with another
+   * value is refused, because the header may be the credential of another user.
    */
   sign?: Signer | undefined;
 }
+
+/** A request that an SDK is about to make. Its method and body matter only for tokens. */
+export interface PlannedRequest {
+  readonly url: string;
+  readonly method?: string | undefined;
+  readonly body?: RequestInit["body"];
+  /** Cancels the wait. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The result of `throttledFetch`. */
+export type ThrottledFetch = Fetch & {
+  /**
+   * Waits for the slot of a request, and then calls `fn`, whose first request with this `fetch` has
+   * that slot. In a hook of an SDK, it lets the SDK authenticate after the wait.
+   */
+  withSlot<T>(request: PlannedRequest, fn: () => T): Promise<Awaited<T>>;
+};
 
 /**
  * Returns a `fetch` that sends each request and each of its redirects when the connection has room.
@@ -44,22 +64,31 @@ export function throttledFetch(
   throttler: Throttler,
   connection: ConnectionOf<string>,
   options: FetchOptions | Fetch = {},
-): Fetch {
+): ThrottledFetch {
   const fields: FetchOptions = typeof options === "function" ? { fetch: options } : options;
   parseOptions(fields, [...OPTIONS, "fetch", "sign"]);
   // eslint-disable-next-line @typescript-eslint/no-unnecessary-condition -- JavaScript may pass null
   const send = fields.fetch ?? undefined;
   if (send !== undefined) parseFunction(send);
+  if (fields.sign !== undefined && typeof fields.sign !== "function")
+    throw new TypeError("sign must be a function, which gets each request after its wait");
   const limit = new Limit(throttler, fields);
   const adapt = (inner: Fetch) => throttling(limit, connection, inner, fields.sign);
-  return send === undefined ? withGlobalFetch(adapt) : adapt(send);
+  const withSlot = async <T>(request: PlannedRequest, fn: () => T): Promise<Awaited<T>> => {
+    parseFunction(fn);
+    const { url, method = "GET", body, signal } = request;
+    if (typeof url !== "string") throw new TypeError("request.url must be a string");
+    const outgoing = { method: method.toUpperCase(), url, body: () => body, signal };
+    return await withEarlySlot(limit, connectionFor(connection, url), outgoing, fn);
+  };
+  return Object.assign(send === undefined ? withGlobalFetch(adapt) : adapt(send), { withSlot });
 }
 
-function throttling(
+export function throttling(
   limit: Limit,
   connection: ConnectionOf<string>,
   send: Fetch,
-  sign: Signer | undefined,
+  sign?: Signer,
 ): Fetch {
   return async (input, init) => {
     let request = new FetchRequest(input, init, limit.throttlesRedirects);
@@ -68,7 +97,7 @@ function throttling(
     const stopForwarding = forwardAbort(request.signal, waits);
     try {
       for (let one = first; ; one = connectionFor(connection, request.url, first)) {
-        const attempt = new Attempt(limit, one);
+        const attempt = attemptFor(limit, one, request);
         const { method, url } = request;
         const outgoing = { method, url, body: () => request.body(), signal: waits.signal };
         const response = await attempt.send(outgoing, sender(request, attempt, send, sign));

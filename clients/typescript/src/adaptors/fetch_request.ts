@@ -43,7 +43,7 @@ export interface RequestToSign {
   readonly body: RequestInit["body"];
 }
 
-/** Returns the headers to set on a request. */
+/** Returns the headers to add to a request. */
 export type Signer = (
   request: RequestToSign,
 ) => RequestInit["headers"] | Promise<RequestInit["headers"]>;
@@ -107,7 +107,10 @@ export class FetchRequest {
     const { method, url } = this;
     const own = await signer({ method, url, headers: this.#headers(), body: await this.body() });
     const headers = this.#headers();
-    for (const [name, value] of new Headers(own)) headers.set(name, value);
+    for (const [name, value] of parseSigned(own)) {
+      if (headers.get(name) !== value) refuseToReplace(name, headers);
+      headers.set(name, value);
+    }
     this.#signedHeaders = headers;
   }
 
@@ -185,6 +188,32 @@ export class FetchRequest {
 
   #hasBodyOfRequest(): boolean {
     return (this.#init?.body ?? null) === null && Boolean(this.#request?.body);
+  }
+}
+
+/** The error of `Headers` would show the credential. */
+function parseSigned(headers: RequestInit["headers"]): Headers {
+  try {
+    return new Headers(headers);
+  } catch {
+    throw new TypeError("sign has returned invalid headers: a value must be one line of Latin-1");
+  }
+}
+
+/** A signer cannot tell an expired credential from that of another user. */
+function refuseToReplace(name: string, headers: Headers): void {
+  // A call of Google's SDK may also have its own API key, which is in the query.
+  if (name === "authorization" && headers.has("x-goog-api-client")) {
+    throw new TypeError(
+      "sign would change the credential that Google's SDK has chosen for a call: remove sign, " +
+        "and wrap the client with throttledGoogle",
+    );
+  }
+  if (headers.has(name)) {
+    throw new TypeError(
+      `sign would replace the header ${name}, which may be the credential of another user: ` +
+        "make the request without that header, or let the SDK authenticate inside withSlot",
+    );
   }
 }
 

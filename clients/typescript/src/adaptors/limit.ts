@@ -14,7 +14,7 @@ import { currentJob } from "../jobs/job.js";
 import type { Observation } from "../observation.js";
 import { OwnPermit } from "../calls/own_permit.js";
 import type { Permit, TokenCount } from "../permit.js";
-import { warn, warnOnce } from "../base/process_warning.js";
+import { warn } from "../base/process_warning.js";
 import {
   MAX_PAUSE_SECONDS,
   MAX_WAIT_SECONDS,
@@ -41,11 +41,7 @@ import {
 
 const DEFAULT_MAX_PAUSE_SECONDS = 3600;
 
-const UNAUTHORIZED = 401;
-/** No credential expires within a shorter wait. */
-const LONG_WAIT_SECONDS = 1;
-
-/** The options of `throttledFetch` and `throttledAdapter`. */
+/** The options of all adaptors. */
 export interface AdaptorOptions {
   /**
    * Longest acceptable wait in seconds, 0 to 2,592,000 (30 days). A request rejects with
@@ -109,7 +105,6 @@ export interface Outgoing {
   /** Returns the body in any form. It is called only if the tokens of the request count. */
   readonly body: () => unknown;
   readonly signal: AbortSignal | undefined;
-  readonly timeoutSeconds?: number | undefined;
 }
 
 /** The client and the valid options of an adaptor. */
@@ -119,12 +114,10 @@ export class Limit {
   readonly tokens: Accounting | undefined;
   readonly label: string | undefined;
   readonly throttlesRedirects: boolean;
-  /** Whether requests are signed after their wait. */
-  readonly signs: boolean;
 
   constructor(
     readonly throttler: Throttler,
-    options: AdaptorOptions & { readonly sign?: unknown },
+    options: AdaptorOptions,
   ) {
     const { maxWaitSeconds, maxPauseSeconds = DEFAULT_MAX_PAUSE_SECONDS, tokens, label } = options;
     if (maxWaitSeconds !== undefined)
@@ -135,14 +128,13 @@ export class Limit {
     this.tokens = tokens === undefined ? undefined : oneOf("tokens", tokens, ACCOUNTINGS);
     this.label = optional(label, parseLabel);
     this.throttlesRedirects = boolean("throttleRedirects", options.throttleRedirects ?? true);
-    this.signs = options.sign !== undefined;
-    if (this.signs && typeof options.sign !== "function")
-      throw new TypeError("sign must be a function, which gets each request after its wait");
   }
 }
 
 /** One request on the wire. Each redirect is an attempt of its own. */
 export class Attempt {
+  /** Whether its slot was charged for the tokens of its request. */
+  protected countsTokens = false;
   readonly #limit: Limit;
   readonly #connection: AnyConnection | null;
   #meter: Meter | undefined;
@@ -176,10 +168,11 @@ export class Attempt {
         throw error;
       }
     };
-    const { signal, timeoutSeconds } = request;
+    const { signal } = request;
     for (;;) {
-      const counts = limits.length === 0 ? undefined : await this.#estimate(request, limits);
-      const options = { ...counts, signal, timeoutSeconds, maxWaitSeconds, label };
+      this.countsTokens = limits.length > 0;
+      const counts = this.countsTokens ? await this.#estimate(request, limits) : undefined;
+      const options = { ...counts, signal, maxWaitSeconds, label };
       try {
         return await throttler.throttle(connection, sendRequest, options);
       } catch (error) {
@@ -204,7 +197,6 @@ export class Attempt {
 
   /** Reports the head of a response, in the form of any library, to limits that follow. */
   observe(response: unknown): void {
-    this.#warnOfExpiry((response as Observation | undefined)?.status);
     const permit: Pick<Permit, "wantsReadings"> & Partial<Pick<OwnPermit, "observe">> =
       this.#permit ?? {};
     if (permit.wantsReadings !== true) return;
@@ -223,6 +215,12 @@ export class Attempt {
     void this.#hold?.end();
     this.#cleanUp?.();
     this.#hold = this.#cleanUp = undefined;
+  }
+
+  /** Returns the slot of a request that is not sent. If that fails, the slot stays used. */
+  protected async giveBack(): Promise<void> {
+    await this.#permit?.giveBack().catch(() => undefined);
+    this.end();
   }
 
   /** Resolves when the end of the hold, if it has ended, needs this process no longer. */
@@ -282,17 +280,6 @@ export class Attempt {
     if (isMetered) this.end();
     else this.#finish();
     await this.endSent();
-  }
-
-  #warnOfExpiry(status: unknown): void {
-    if (status !== UNAUTHORIZED || this.#limit.signs) return;
-    const seconds = this.#permit?.waitedSeconds ?? 0;
-    if (seconds < LONG_WAIT_SECONDS) return;
-    warnOnce(
-      "TURNSTILE_EXPIRED_CREDENTIAL",
-      `a request got 401 after it had waited for ${Math.round(seconds)} s. If its credential has ` +
-        "expired meanwhile, give the adaptor the option sign, which runs after the wait",
-    );
   }
 
   #finish(): void {

@@ -51,7 +51,6 @@ const CALL_OPTIONS = new Map<string, Fits>(
     onUnreachable: isString,
     maxPauseSeconds: isNumber,
     throttleRedirects: isBoolean,
-    timeoutEndsWait: isBoolean,
   }),
 );
 

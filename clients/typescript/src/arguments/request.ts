@@ -27,6 +27,7 @@ import {
   optional,
   refuseUnknown,
   show,
+  showMisplaced,
   text,
 } from "./values.js";
 
@@ -236,7 +237,8 @@ export function parsePenalty(
 
 /** Throws a TypeError if `fn` is not a function. */
 export function parseFunction(fn: unknown): void {
-  if (typeof fn !== "function") throw new TypeError(`fn is ${show(fn)}: it must be a function`);
+  if (typeof fn !== "function")
+    throw new TypeError(`fn is ${showMisplaced(fn)}: it must be a function`);
 }
 
 /** The name of the option after which a node refuses a request. */

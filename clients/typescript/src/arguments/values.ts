@@ -73,10 +73,16 @@ export function optional<T>(value: unknown, parse: (value: unknown) => T): T | u
 
 export function object(field: string, value: unknown): Record<string, unknown> {
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
-    throw new TypeError(`${field} is ${show(value)}: it must be an object`);
+    throw new TypeError(`${field} is ${showMisplaced(value)}: it must be an object`);
   }
   return value as Record<string, unknown>;
 }
+
+/** What to use in place of options that people will try, in the words of an error. */
+const REMEDIES = new Map([
+  ["timeoutEndsWait", "a timeout begins after the wait, and maxWaitSeconds bounds the wait"],
+  ["sign", "only throttledFetch has it. With axios, make it an interceptor of throttledAxios"],
+]);
 
 /** An ignored typo would mean a call without its limit or timeout. */
 export function refuseUnknown(
@@ -86,7 +92,8 @@ export function refuseUnknown(
 ): void {
   const unknown = Object.keys(fields).find((name) => !known.includes(name));
   if (unknown === undefined) return;
-  throw new TypeError(`${field}.${unknown} is unknown: it must be one of ${known.join(", ")}`);
+  const remedy = REMEDIES.get(unknown) ?? `it must be one of ${known.join(", ")}`;
+  throw new TypeError(`${field}.${unknown} is unknown: ${remedy}`);
 }
 
 export function show(value: unknown): string {
@@ -94,6 +101,11 @@ export function show(value: unknown): string {
   if (Array.isArray(value)) return "an array";
   if (typeof value === "object" && value !== null) return "an object";
   return typeof value === "function" ? "a function" : String(value);
+}
+
+/** A string in place of an object or a function may be a token, or a URL that contains one. */
+export function showMisplaced(value: unknown): string {
+  return typeof value === "string" ? "a string" : show(value);
 }
 
 export function boolean(field: string, value: unknown): boolean {

@@ -6,7 +6,7 @@
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { createServer, type ServerResponse } from "node:http";
+import { createServer, type IncomingHttpHeaders, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
@@ -39,7 +39,11 @@ export interface Reply {
  * Answers a call, or returns `undefined` for the default answer. `repeats` is the number of equal
  * calls before this one.
  */
-export type Route = (call: Call, repeats: number) => Reply | undefined | Promise<Reply | undefined>;
+export type Route = (
+  call: Call,
+  repeats: number,
+  headers: IncomingHttpHeaders,
+) => Reply | undefined | Promise<Reply | undefined>;
 
 /** The default answer to `/pages/2?of=5`. Pages count from 1. */
 export interface Page {
@@ -81,7 +85,12 @@ export async function startMockPlatform(t: TestContext, route?: Route): Promise<
     counts.set(lineOf(call), repeats + 1);
     calls.push(call);
     load.peak = Math.max(load.peak, ++load.now);
-    const { status = 200, headers, json, chunks } = (await route?.(call, repeats)) ?? usual(call);
+    const {
+      status = 200,
+      headers,
+      json,
+      chunks,
+    } = (await route?.(call, repeats, response.req.headers)) ?? usual(call);
     load.now -= 1;
     response.writeHead(status, { "content-type": "application/json", ...headers });
     if (chunks === undefined) response.end(JSON.stringify(json ?? {}));

@@ -7,11 +7,12 @@ import { Readable } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 
-import axios, { type AxiosResponse } from "axios";
+import axios, { type AxiosInstance, type AxiosResponse } from "axios";
 
 import {
   NotNowError,
   throttledAdapter,
+  throttledAxios,
   throttledFetch,
   type AdaptorOptions,
   type AnyConnection,
@@ -87,12 +88,29 @@ export type Call = (url: string, body?: string) => Promise<{ status: number; bod
 
 type Library = (throttler: Throttler, to: AnyConnection, options?: AdaptorOptions) => Call;
 
-function byAxios(responseType: "text" | "arraybuffer" | "stream", name = "http"): Library {
+type Adapt = (throttler: Throttler, to: AnyConnection, options?: AdaptorOptions) => AxiosInstance;
+
+const byInstance: Adapt = (throttler, to, options) =>
+  throttledAxios(throttler, () => to, axios, options);
+
+function byAdapter(name: string): Adapt {
+  return (throttler, to, options) =>
+    axios.create({
+      adapter: throttledAdapter(throttler, () => to, axios.getAdapter(name), options),
+    });
+}
+
+/** Each way to get an instance of axios with a limit. */
+export const AXIOS_ADAPTORS = Object.entries({
+  throttledAxios: byInstance,
+  throttledAdapter: byAdapter("http"),
+});
+
+function byAxios(responseType: "text" | "arraybuffer" | "stream", adapt: Adapt): Library {
   return (throttler, to, options) => async (url, data) => {
-    const adapter = throttledAdapter(throttler, () => to, axios.getAdapter(name), options);
     const method = data === undefined ? "get" : "post";
-    const response = await axios
-      .request({ url, method, data, adapter, responseType, proxy: false })
+    const response = await adapt(throttler, to, options)
+      .request({ url, method, data, responseType, proxy: false })
       .catch((error: unknown) => {
         if (axios.isAxiosError(error) && error.code?.startsWith("ERR_BAD") && error.response) {
           return error.response;
@@ -112,10 +130,10 @@ const byFetch: Library = (throttler, to, options) => async (url, body) => {
 
 export const LIBRARIES = Object.entries({
   fetch: byFetch,
-  axios: byAxios("text"),
-  "axios for bytes": byAxios("arraybuffer"),
-  "axios for a stream": byAxios("stream"),
-  "axios for a stream of the web": byAxios("stream", "fetch"),
+  axios: byAxios("text", byInstance),
+  "axios for bytes": byAxios("arraybuffer", byAdapter("http")),
+  "axios for a stream": byAxios("stream", byInstance),
+  "axios for a stream of the web": byAxios("stream", byAdapter("fetch")),
 });
 
 /** A new connection whose charges stay for the whole test. */

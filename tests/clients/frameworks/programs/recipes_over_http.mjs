@@ -1,9 +1,11 @@
-// Tries a recipe of docs/sdks.md whose SDK has its own HTTP stack: `node recipes_over_http.mjs NAME`.
+// Tries a recipe of docs/sdks.md whose SDK has its own HTTP stack:
+// `node recipes_over_http.mjs NAME`.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
+import { mock } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 
 import { defaultTurnstile } from "@turnstile/client";
@@ -84,23 +86,34 @@ async function checkRefusalInBody() {
   assert.equal(await defaultTurnstile().tryAcquire(limited("exceeded")), null);
 }
 
-async function checkExpiringToken() {
-  const { auth } = await import("@googleapis/drive");
-  const client = new auth.OAuth2();
-  const inAnHour = () => Date.now() + 3_600_000;
-  client.setCredentials({ access_token: "old", expiry_date: inAnHour() });
-  client.refreshHandler = async () => ({ access_token: "new", expiry_date: inAnHour() });
-  await defaultTurnstile().penalize(limited("oauth"), 7200);
-  const answered = call(clientFor(limited("oauth"), client));
-  await until(() => fake.waiting.length === 1);
-  client.credentials.expiry_date = Date.now() - 1;
-  const before = seen.length;
-  await fake.advance(7200);
-  await answered;
-  assert.deepEqual(
-    seen.slice(before).map(({ headers }) => headers.authorization),
-    ["Bearer new"],
+/** The token and all timeouts expire while a request waits, and again while its retry waits. */
+async function checkExpiryDuringWaits() {
+  const { user } = await import("./same_result/google.mjs");
+  const timeouts = [];
+  mock.method(
+    AbortSignal,
+    "timeout",
+    () => timeouts[timeouts.push(new AbortController()) - 1].signal,
   );
+  for (const auth of [user("bob"), "key"]) {
+    const connection = limited(`expiring-${typeof auth}`);
+    await defaultTurnstile().penalize(connection, 3600);
+    answers.push({ status: 429, headers: { "retry-after": "3600" } });
+    const { files } = clientFor(connection, user("alice"));
+    const before = seen.length;
+    const answered = files.list({ auth }, { rootUrl, timeout: 600_000 });
+    for (const sent of [0, 1]) {
+      await until(() => seen.length === before + sent && fake.waiting.length === 1);
+      if (auth.credentials) auth.credentials.expiry_date = Date.now() - 1;
+      for (const timeout of timeouts) timeout.abort();
+      await fake.advance(3600);
+    }
+    await answered;
+    assert.deepEqual(
+      seen.slice(before).map(({ headers }) => headers.authorization),
+      auth === "key" ? [undefined, undefined] : ["Bearer bob-2", "Bearer bob-3"],
+    );
+  }
 }
 
 await checkRetry();
@@ -108,7 +121,7 @@ await checkBacklog();
 if (name === "google") {
   await checkStreams();
   await checkRefusalInBody();
-  await checkExpiringToken();
+  await checkExpiryDuringWaits();
 }
 server.close().closeAllConnections();
 console.log("all are answered");

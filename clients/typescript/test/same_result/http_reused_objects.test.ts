@@ -3,12 +3,18 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { setImmediate } from "node:timers/promises";
 
-import axios, { type AxiosAdapter, type AxiosRequestConfig } from "axios";
+import axios, { type AxiosInstance, type AxiosRequestConfig } from "axios";
 
-import { throttledAdapter, throttledFetch } from "../src/index.js";
-import { client } from "./support/client.js";
-import { hourly, pauseOf, redirect, startPlatform } from "./support/http_platform.js";
-import { operate, startNode } from "./support/processes.js";
+import { throttledFetch } from "../../src/index.js";
+import { client } from "../support/client.js";
+import {
+  AXIOS_ADAPTORS,
+  hourly,
+  pauseOf,
+  redirect,
+  startPlatform,
+} from "../support/http_platform.js";
+import { operate, startNode } from "../support/processes.js";
 
 class Credentials {
   key = "";
@@ -101,22 +107,24 @@ test("a program may change its objects while a request waits", async (t) => {
     });
   }
 
-  for (const [name, configOf] of Object.entries(AXIOS_CALLS)) {
-    await t.test(`axios with ${name}`, async (t) => {
-      const [one, http] = [hourly(), axios.getAdapter("http")];
-      const call = (it: Reused, adapter: AxiosAdapter) => {
-        it.fill("a");
-        return axios.request({ url: it.base, adapter, proxy: false, ...configOf(it) });
-      };
-      await turnstile.penalize(one, 3600);
-      const throttled = await sentBy(t, async (it) => {
-        const response = call(it, throttledAdapter(turnstile, one, http));
-        await setImmediate();
-        it.fill("b");
-        await Promise.all([response, operate(address, "resume", one)]);
+  for (const [way, adapt] of AXIOS_ADAPTORS) {
+    for (const [name, configOf] of Object.entries(AXIOS_CALLS)) {
+      await t.test(`${way} with ${name}`, async (t) => {
+        const one = hourly();
+        const call = (it: Reused, api: AxiosInstance) => {
+          it.fill("a");
+          return api.request({ url: it.base, proxy: false, ...configOf(it) });
+        };
+        await turnstile.penalize(one, 3600);
+        const throttled = await sentBy(t, async (it) => {
+          const response = call(it, adapt(turnstile, one));
+          await setImmediate();
+          it.fill("b");
+          await Promise.all([response, operate(address, "resume", one)]);
+        });
+        assert.deepEqual(throttled, await sentBy(t, (it) => call(it, axios)));
       });
-      assert.deepEqual(throttled, await sentBy(t, (it) => call(it, http)));
-    });
+    }
   }
 
   await t.test("a redirect and a pause belong to the customer of the call", async (t) => {
