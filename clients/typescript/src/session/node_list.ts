@@ -138,13 +138,21 @@ export function parseAddresses(field: string, list: readonly string[]): string[]
   }
   for (const address of addresses) {
     if (isStartedHere(address)) continue;
-    const port = /^(?:https?:\/\/)?(?:\[[0-9a-f:.]+\]|[^\s:/[\],]+):(\d{1,5})$/i.exec(address)?.[1];
+    const port = /^(?:https?:\/\/)?(?:\[[0-9a-f:.]+\]|[^\s:/[\],@?#]+):(\d{1,5})$/i.exec(
+      address,
+    )?.[1];
     if (port === undefined || Number(port) < 1 || Number(port) > 0xffff) {
       const rule = "it must be HOST:PORT with a port from 1 to 65535";
-      throw new RangeError(`${field} has ${JSON.stringify(address)}: ${rule}`);
+      throw new RangeError(`${field} has ${JSON.stringify(withoutSecrets(address))}: ${rule}`);
     }
   }
   return addresses;
+}
+
+/** The user, the path and the query of a URL may contain a password or a key. */
+function withoutSecrets(address: string): string {
+  const [, scheme = "", rest = ""] = /^(\w+:\/\/)?(.*)$/s.exec(address) ?? [];
+  return scheme + rest.replace(/^.*@/s, "…@").replace(/([/?#]).+/s, "$1…");
 }
 
 /** An address may be copied from a browser. */
