@@ -19,6 +19,7 @@ use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
 mod batch {
     pub(crate) mod batcher;
     pub(crate) mod habits;
+    mod mentions;
     mod object;
     pub(crate) mod parts;
     mod queue;
