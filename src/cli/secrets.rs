@@ -1,8 +1,9 @@
 //! Keeps secrets out of the output that libraries format: the errors of clap, and JSON.
 
-use clap::error::{ContextValue, ErrorKind};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
 use serde_json::Value;
 
+use crate::gateway::without_keys;
 use crate::spelling::{Redacted, safe_message};
 
 /// The message of clap, if it must not be printed as it is.
@@ -12,9 +13,11 @@ pub(super) fn changed_message(error: &clap::Error) -> Option<String> {
     }
     let message = error.to_string();
     let mut shown = message.clone();
+    let flag = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
     for (_, quoted) in error.context() {
         if let ContextValue::String(typed) = quoted {
-            shown = shown.replace(typed.as_str(), &Redacted::new(typed).unescaped());
+            let text = if flag.starts_with("--route") { &without_keys(typed) } else { typed };
+            shown = shown.replace(typed.as_str(), &Redacted::new(text).unescaped());
         }
     }
     Some(safe_message(&shown)).filter(|shown| *shown != message)

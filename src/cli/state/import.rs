@@ -232,8 +232,8 @@ fn summary(export: &Export, skipped: u64, is_json: bool) -> Result<String, Comma
     );
     if skipped > 0 {
         text += &format!(
-            "left out: {skipped} of these, which the cluster has already or which came from a \
-             settings file; check that the cluster's own file declares those\n"
+            "left out: {skipped} of these, which a warning names, the cluster has already, or a \
+             settings file has declared; check that the cluster's own file declares the last\n"
         );
     }
     Ok(text)

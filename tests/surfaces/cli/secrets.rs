@@ -184,6 +184,12 @@ fn required_with(flag: &str) -> Vec<String> {
 }
 
 #[test]
+fn a_mistyped_route_is_printed_without_its_key() {
+    let mut command = turnstile(&["upstreams", "set", "bot", "--url=https://example.com"]);
+    check_command(command.args(["--limit=1/s", &format!("--route=/bot1:{MARK}/** cots=2")]));
+}
+
+#[test]
 fn a_log_in_json_has_no_secret_of_a_changed_file() {
     let directory = temporary_directory();
     let file = directory.path().join("node.toml");

@@ -2,7 +2,7 @@
 
 use axum::http::{HeaderMap, header};
 
-use crate::gateway::upstream::keys::looks_like_key;
+use crate::gateway::upstream::keys::{is_bot_token, looks_like_key};
 use crate::gateway::upstream::{ConnectionPart, Upstream};
 use crate::wire::fields::BadField;
 
@@ -129,7 +129,7 @@ pub(in crate::gateway) fn shown_segment(upstream: &Upstream, name: &str, value: 
     let is_hexadecimal = value.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-');
     let may_be_key = ["bot", "hook"].iter().any(|word| name.contains(word))
         || (looks_like_key(value) && !is_hexadecimal);
-    if is_secret(&name) || (may_be_key && !name.ends_with("id")) {
+    if is_secret(&name) || is_bot_token(value) || (may_be_key && !name.ends_with("id")) {
         return hash_of(upstream, value.as_bytes());
     }
     value.to_owned()
@@ -188,6 +188,13 @@ mod tests {
         };
         assert_eq!(by("x-partition-key"), "acme");
         assert_eq!([by("x-shop-token").len(), by("x-api-key").len()], [16, 16]);
+    }
+
+    #[test]
+    fn the_token_of_a_bot_is_hashed_even_if_its_segment_is_called_an_id() {
+        let shown = |value| shown_segment(&upstream("https://api.example"), "bot_id", value);
+        assert_eq!(shown("123"), "123");
+        assert!(!shown("bot123:secret").contains("secret"));
     }
 
     #[test]

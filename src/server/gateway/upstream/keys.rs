@@ -20,6 +20,22 @@ const MIN_WORD: usize = 6;
 const BEFORE_KEYS: [&str; 6] = ["hook", "webhook", "key", "apikey", "token", "secret"];
 const MIN_ANNOUNCED: usize = 5;
 
+/// Segments of a URL after which the next one is an id, however random it seems.
+const BEFORE_IDS: [&str; 12] = [
+    "account",
+    "confluence",
+    "database",
+    "document",
+    "jira",
+    "org",
+    "organization",
+    "project",
+    "spreadsheet",
+    "subscription",
+    "workspace",
+    "zone",
+];
+
 /// Whether a segment seems to be random. The case of its letters makes no difference.
 pub(in crate::gateway) fn looks_like_key(segment: &str) -> bool {
     let count = |is_kind: fn(&u8) -> bool| segment.bytes().filter(is_kind).count();
@@ -35,7 +51,7 @@ pub(in crate::gateway) fn looks_like_key(segment: &str) -> bool {
 }
 
 /// As Telegram has it: `bot123:…`.
-fn is_bot_token(segment: &str) -> bool {
+pub(in crate::gateway) fn is_bot_token(segment: &str) -> bool {
     let Some((bot, _)) = segment.split_once(':') else { return false };
     bot.to_ascii_lowercase().strip_prefix("bot").is_some_and(|id| id.parse::<u64>().is_ok())
 }
@@ -126,14 +142,20 @@ impl Hider {
         let mut segments = rest.split('/');
         let mut shown = format!("{scheme}://{}", segments.next().unwrap_or_default());
         let mut is_announced = false;
+        let mut previous = String::new();
         for segment in segments {
             shown.push('/');
             if is_announced && segment.len() >= MIN_ANNOUNCED {
                 shown += &self.key(segment);
+            } else if BEFORE_IDS.contains(&previous.as_str()) {
+                shown += segment;
             } else {
                 shown += &replace_keys(segment, |key| self.key(key));
             }
-            is_announced |= BEFORE_KEYS.contains(&segment.trim_end_matches('s'));
+            // The webhooks of Bitrix24 are `rest/USER/KEY`.
+            is_announced |= previous == "rest" && segment.parse::<u32>().is_ok();
+            previous = segment.trim_end_matches('s').to_ascii_lowercase();
+            is_announced |= BEFORE_KEYS.contains(&previous.as_str());
         }
         shown
     }
@@ -161,6 +183,7 @@ mod tests {
                 "https://a.example/s/T0/HIDDEN-KEY",
             ),
             ("https://a.example/hooks/12/abcdef", "https://a.example/hooks/12/HIDDEN-KEY"),
+            ("https://a.example/rest/1/0123abcd", "https://a.example/rest/1/HIDDEN-KEY"),
             ("/00000000-aaaa-4bbb-8ccc-000000000000/**", "/HIDDEN-KEY/**"),
             ("/{bot:bot1:a|bot2:b}/bot1:a", "/{bot:HIDDEN-KEY|HIDDEN-KEY-2}/HIDDEN-KEY"),
             ("key=0123456789abcdef0123", "key=HIDDEN-KEY"),
@@ -173,6 +196,8 @@ mod tests {
     fn names_and_short_ids_are_shown() {
         for text in [
             "https://0123456789abcdef0123.example/admin/api/2026-01/webhooks/v3",
+            "https://a.example/ex/jira/00000000-aaaa-4bbb-8ccc-000000000000/rest/api/3/search",
+            "https://a.example/2010-04-01/Accounts/AC0123456789abcdef0123456789abcdef",
             "/v0/app0123456789abcd/123456789012345678901",
             "/models/gemini-2.5-flash-preview-05-20:generateContent",
             "/{method:admin.conversations.ekm.listOriginalConnectedChannelInfo|oauth.v2.access}",
