@@ -4,7 +4,7 @@
 SMOKE := test-clients-binary clients/python/.venv/installed
 
 # Of the differential suite. The clients' own tests have the faults that it found with job systems.
-SMOKE_PROGRAMS := adaptors fake plain
+SMOKE_PROGRAMS := fake plain
 
 # The clients leave out installations, large backlogs, and what the other client's tests show of the nodes.
 .PHONY: smoke-python
@@ -13,14 +13,14 @@ smoke-python: $(SMOKE) $(TEMPORAL)
 		$(patsubst %,--ignore tests/test_%.py,celery_backlog celery_example healing temporal_backlog) \
 		-k "(not test_package.py or generated_code or development_node) and \
 			(not test_temporal.py or grace or priority_key_1 or default_niceness or is_deferred)"
-	cd clients/python && $(PYTEST) -n 2 $(SMOKE_PROGRAMS:%=tests/same_result/test_%.py)
+	cd clients/python && $(PYTEST) -n 2 $(patsubst %,tests/same_result/test_%.py,adaptors $(SMOKE_PROGRAMS))
 
 .PHONY: smoke-typescript
 smoke-typescript: test-clients-binary typescript-tests-build $(TEMPORAL)
 	cd $(TYPESCRIPT) && TURNSTILE_BIN="$(CLIENT_TESTS_BIN)" TEMPORAL_CLI="$(TEMPORAL_CLI)" \
 		node --disable-warning=TurnstileWarning build/test/support/run.js \
 		$$(ls build/test/*.test.js | grep -Ev '/(bullmq_backlog|cluster|package)\.') \
-		$(SMOKE_PROGRAMS:%=build/test/same_result/%.test.js)
+		build/test/same_result/http_*.test.js $(SMOKE_PROGRAMS:%=build/test/same_result/%.test.js)
 
 .PHONY: smoke-timed
 smoke-timed: test-build test-program clients/python/.venv/installed typescript-client

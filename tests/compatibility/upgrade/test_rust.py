@@ -46,6 +46,9 @@ def as_one_program(files: list[Path], folder: Path) -> Path:
     """The source of a program that runs the example in `EXAMPLE`, so that it is linked once."""
     for file in files:
         source = file.read_text().replace("\nasync fn main", "\npub async fn main")
+        if file.stem == "tower":
+            # The changelog's step for the boxed errors of the layer.
+            source = source.replace("Box<dyn std::error::Error>", "tower::BoxError")
         (folder / file.name).write_text(source)
     modules = "".join(f'#[path = "{file.name}"] mod of_{file.stem};\n' for file in files)
     arms = "".join(f'"{file.stem}" => of_{file.stem}::main().unwrap(),\n' for file in files)
