@@ -20,6 +20,8 @@ def check(project, name):
     program = "recipes_over_http.mjs" if name in COMPANIONS else "recipes.mjs"
     assert "all are answered" in project.run("node", program, name)
     assert "all are the same" in project.run("node", "same_result/compare.mjs", name)
+    if name == "google":
+        project.run("node", "google_waits.mjs")
 
 
 def test_each_recipe_names_its_versions():

@@ -4,6 +4,7 @@ import { finished, Readable } from "node:stream";
 import { onAbort } from "../base/abort.js";
 import type { AnyConnection } from "../connection.js";
 import { bindToCaller } from "../base/context.js";
+import { saveInstances } from "../arguments/instances.js";
 import { parseFunction, parseOptions } from "../arguments/request.js";
 import { snapshotOf } from "../arguments/snapshot.js";
 import type { Throttler } from "../throttler.js";
@@ -19,6 +20,7 @@ import {
   type ConnectionOf,
 } from "./limit.js";
 import { either, forwardAbort } from "./signal.js";
+import { watchUpload } from "./upload.js";
 
 /** Tells the client that a call has failed, so that its slot counts for longer. */
 const UNANSWERED = new Error("the request got no response");
@@ -99,12 +101,19 @@ export function forwardCancellation({ signal, cancelToken }: Config, waits: Abor
   };
 }
 
+/** The error of axios for a stream that has failed. An adapter has no access to its class. */
+export function uploadError(cause: Error & { code?: unknown }, config: Config): Error {
+  const { name, message, code } = cause;
+  return Object.assign(new Error(message, { cause }), { name, code, config, isAxiosError: true });
+}
+
 /** One request of the program, with its redirects. */
 class AxiosCall {
   readonly #settings: Settings;
   readonly #config: Config;
   /** The shared options, as they were when the inner adapter would have read them. */
   readonly #copies: Config;
+  readonly #restoreInstances: () => void;
   readonly #first: AnyConnection | null;
   readonly #waits = new AbortController();
   #attempt: Attempt;
@@ -120,6 +129,7 @@ class AxiosCall {
     this.#config = config;
     this.#first = connectionFor(settings.connectionOf, config);
     this.#copies = snapshotOf({ ...config }, SHARED_OPTIONS);
+    this.#restoreInstances = saveInstances(this.#copies);
     this.#attempt = attemptFor(settings.limit, this.#first, targetOf(config));
   }
 
@@ -127,12 +137,17 @@ class AxiosCall {
     const { method, url } = targetOf(this.#config);
     // axios turns any rejection of a cancelled request into its `CanceledError`.
     const stopForwarding = forwardCancellation(this.#config, this.#waits);
+    const stopWatching = watchUpload(this.#config.data, (error) => {
+      this.#waits.abort(uploadError(error, this.#config));
+    });
     const beforeRedirect = bindToCaller(this.#beforeRedirect.bind(this));
     let response: AxiosAnswer | undefined;
     try {
       const { promise: answered, resolve: answer } = Promise.withResolvers<AxiosAnswer>();
       let isSent = false;
       const turn = this.#inTurn(method, url, (lost) => {
+        stopWatching();
+        this.#restoreInstances();
         answer(this.#settings.adapter(this.#configOfRest(beforeRedirect, lost)));
         isSent = true;
       }).catch((error: unknown) => {
@@ -148,6 +163,7 @@ class AxiosCall {
       throw this.#failure === undefined ? error : this.#failure.error;
     } finally {
       stopForwarding();
+      stopWatching();
       this.#waits.abort();
       if (response !== undefined) this.#attempt.observe(response);
       this.#endAttempt?.(response !== undefined);

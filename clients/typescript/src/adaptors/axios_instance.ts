@@ -1,4 +1,5 @@
 /** Instances of axios whose requests wait before their interceptors run. */
+import { saveInstances } from "../arguments/instances.js";
 import { parseOptions } from "../arguments/request.js";
 import { snapshotOf } from "../arguments/snapshot.js";
 import type { AnyConnection } from "../connection.js";
@@ -8,11 +9,14 @@ import {
   adapting,
   forwardCancellation,
   targetOf,
+  uploadError,
   type Adapter,
   type Config,
 } from "./axios.js";
+import { senderFor, type AdapterSwitch, type Merged, type Sender } from "./axios_interceptors.js";
 import { withEarlySlot } from "./early_slot.js";
 import { Limit, OPTIONS, connectionFor, type AdaptorOptions, type ConnectionOf } from "./limit.js";
+import { watchUpload } from "./upload.js";
 
 /** The default export of axios. */
 export interface AxiosModule {
@@ -22,13 +26,10 @@ export interface AxiosModule {
 }
 
 type ConfigOf<A extends AxiosModule> = NonNullable<Parameters<A["getUri"]>[0]>;
-type Merged = Config & { readonly adapter?: unknown };
 
-interface Instance {
+interface Instance extends Sender {
   readonly defaults: Merged;
-  readonly interceptors: unknown;
   create(config?: unknown): Instance;
-  request(config: Merged): Promise<unknown>;
 }
 
 interface Library extends Instance {
@@ -98,32 +99,63 @@ async function send(settings: Settings, instance: Instance, given: unknown): Pro
   // The program may change its objects and the defaults, such as a token, while the request waits.
   const merged = axios.mergeConfig(instance.defaults, given ?? {});
   const method = (merged.method ?? instance.defaults.method ?? "get").toLowerCase();
-  const config = { ...merged, ...snapshotOf(merged, SHARED_OPTIONS), method };
-  const sender = Object.assign(new axios.Axios({}), { interceptors: instance.interceptors });
+  const copies = snapshotOf(merged, [...SHARED_OPTIONS, "headers"]);
+  const restoreInstances = saveInstances(copies);
+  const config = { ...merged, ...copies, method };
 
-  const own = ownAdapters.get(config.adapter as object) ?? config.adapter;
-  const throttled = adapting(limit, connectionOf, (last) => axios.getAdapter(own, last)(last));
-  const failures: unknown[] = [];
-  const adapter: Adapter = async (last) => {
-    if (failures.length > 0) throw failures.pop();
-    return await throttled(last);
-  };
-  ownAdapters.set(adapter, own);
-
-  const start = () => sender.request({ ...config, adapter });
   // The adapter reports a failed wait, so that axios and its interceptors treat it as any error.
+  let errorFor: ((last: Config) => unknown) | undefined;
+  const adapters = adapterSwitch(settings, (last) => {
+    const failure = errorFor;
+    errorFor = undefined;
+    if (failure) throw failure(last);
+  });
+  const sender = senderFor(axios.Axios, instance, config, adapters);
+  const start = () => {
+    restoreInstances();
+    const first = { ...config, ...copies };
+    adapters.toThrottled(first);
+    return sender.request(first);
+  };
   const fail = (error: unknown) => {
-    failures.push(error);
+    errorFor ??= () => error;
     return start();
   };
+
   const waits = new AbortController();
   const stopForwarding = forwardCancellation(config, waits);
+  const stopWatching = watchUpload(config.data, (error) => {
+    errorFor = (last) => uploadError(error, last);
+    waits.abort(error);
+  });
   const outgoing = { ...targetOf(config), body: () => bodyOf(config), signal: waits.signal };
   try {
     return await withEarlySlot(limit, earlyConnection(connectionOf, config), outgoing, start, fail);
   } finally {
     stopForwarding();
+    stopWatching();
   }
+}
+
+/** The throttled adapters call `check` before anything else. */
+function adapterSwitch(settings: Settings, check: (last: Config) => void): AdapterSwitch {
+  const { axios, limit, connectionOf } = settings;
+  const ownOf = ({ adapter }: Merged) => ownAdapters.get(adapter as object) ?? adapter;
+  return {
+    toOwn(config) {
+      config.adapter = ownOf(config);
+    },
+    toThrottled(config) {
+      const own = ownOf(config) ?? axios.defaults.adapter;
+      const throttled = adapting(limit, connectionOf, (last) => axios.getAdapter(own, last)(last));
+      const adapter: Adapter = async (last) => {
+        check(last);
+        return await throttled(last);
+      };
+      ownAdapters.set(adapter, own);
+      config.adapter = adapter;
+    },
+  };
 }
 
 /** A function may need what interceptors add. The adapter calls it again, and reports its error. */

@@ -4,11 +4,13 @@
  * async context.
  *
  * Promises: a slot serves one request at most, and is given back if none uses it. A request that
- * finds no slot waits for its own.
+ * finds no slot waits for its own, at the position of the call: it may be signed already, or be a
+ * login that other calls await.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { isDeepStrictEqual } from "node:util";
 
+import { Rank } from "../arguments/rank.js";
 import { clock } from "../base/clock.js";
 import { bindToCaller } from "../base/context.js";
 import type { AnyConnection } from "../connection.js";
@@ -38,7 +40,8 @@ export async function withEarlySlot<T>(
 ): Promise<Awaited<T>> {
   // A hook's own request, such as a login, uses the slot of the request that waits for it.
   if (connection === null || unusedFor(limit, connection, request)) return await prepareAndSend();
-  const attempt = new EarlyAttempt(limit, connection, request);
+  const outerRank = currentRank();
+  const attempt = new EarlyAttempt(limit, connection, request, outerRank ?? new Rank());
   try {
     await attempt.wait();
   } catch (error) {
@@ -52,12 +55,18 @@ export async function withEarlySlot<T>(
   } finally {
     clock.clearTimeout(timer);
     release();
+    if (outerRank === undefined) attempt.rank.isOver = true;
   }
 }
 
 /** Returns the attempt that has a slot for this request, or else a new one. */
 export function attemptFor(limit: Limit, connection: AnyConnection | null, to: Target): Attempt {
-  return unusedFor(limit, connection, to)?.claim() ?? new Attempt(limit, connection);
+  return unusedFor(limit, connection, to)?.claim() ?? new Attempt(limit, connection, currentRank());
+}
+
+function currentRank(): Rank | undefined {
+  const rank = current.getStore()?.rank;
+  return rank?.isOver === false ? rank : undefined;
 }
 
 function unusedFor(
@@ -82,8 +91,13 @@ class EarlyAttempt extends Attempt {
   readonly #sender = Promise.withResolvers<Send>();
   #outcome: Promise<unknown> | undefined;
 
-  constructor(limit: Limit, connection: AnyConnection, request: Outgoing) {
-    super(limit, connection);
+  constructor(
+    limit: Limit,
+    connection: AnyConnection,
+    request: Outgoing,
+    readonly rank: Rank,
+  ) {
+    super(limit, connection, rank);
     this.#limit = limit;
     this.#connection = connection;
     this.#request = request;
@@ -114,7 +128,14 @@ class EarlyAttempt extends Attempt {
     return this;
   }
 
-  override async send<T>(_request: Outgoing, send: (lost?: AbortSignal) => Promise<T>): Promise<T> {
+  override async send<T>(
+    { signal }: Outgoing,
+    send: (lost?: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    if (signal?.aborted === true) {
+      this.#sender.resolve(() => this.giveBack());
+      signal.throwIfAborted();
+    }
     this.#sender.resolve(bindToCaller(send));
     return (await this.#outcome) as T;
   }

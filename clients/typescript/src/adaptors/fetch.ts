@@ -16,6 +16,7 @@ import {
   type ConnectionOf,
 } from "./limit.js";
 import { either, forwardAbort } from "./signal.js";
+import { watchUpload } from "./upload.js";
 
 const MAX_STATUS = 599;
 
@@ -46,7 +47,8 @@ export interface PlannedRequest {
 export type ThrottledFetch = Fetch & {
   /**
    * Waits for the slot of a request, and then calls `fn`, whose first request with this `fetch` has
-   * that slot. In a hook of an SDK, it lets the SDK authenticate after the wait.
+   * that slot. Its further requests wait at the same position in the queue. In a hook of an SDK, it
+   * lets the SDK authenticate after the wait.
    */
   withSlot<T>(request: PlannedRequest, fn: () => T): Promise<Awaited<T>>;
 };
@@ -95,12 +97,17 @@ export function throttling(
     const first = connectionFor(connection, request.url);
     const waits = new AbortController();
     const stopForwarding = forwardAbort(request.signal, waits);
+    const stopWatching = watchUpload(init?.body, (cause) => {
+      waits.abort(new TypeError("fetch failed", { cause }));
+    });
     try {
       for (let one = first; ; one = connectionFor(connection, request.url, first)) {
         const attempt = attemptFor(limit, one, request);
         const { method, url } = request;
         const outgoing = { method, url, body: () => request.body(), signal: waits.signal };
         const response = await attempt.send(outgoing, sender(request, attempt, send, sign));
+        // A redirect does not send the stream again.
+        stopWatching();
         attempt.observe(response);
         try {
           if (!request.follows(response))
@@ -116,6 +123,7 @@ export function throttling(
       }
     } finally {
       stopForwarding();
+      stopWatching();
     }
   };
 }

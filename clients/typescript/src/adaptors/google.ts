@@ -1,16 +1,19 @@
 /**
  * The adaptor for the clients of `googleapis`.
  *
- * The SDK builds a request when it is called, and passes it to an auth client, which signs it and
- * starts its timeout. A stand-in for that client waits for the slot in between.
+ * The SDK builds and signs a request when it is called, which fixes its user. The request then
+ * waits in the SDK's option `adapter`, and gets a new timeout, and a new token if it needs one.
  */
 import { parseFunction, parseOptions } from "../arguments/request.js";
 import type { Throttler } from "../throttler.js";
 import { withEarlySlot } from "./early_slot.js";
 import { throttling } from "./fetch.js";
 import type { Fetch } from "./global_fetch.js";
-import { CallsAuth, type AuthClient, type GaxiosOptions } from "./google_auth.js";
+import { standInFor, type SendInTurn } from "./google_auth.js";
+import type { AuthClient, GaxiosOptions, Send } from "./google_state.js";
 import { Limit, OPTIONS, connectionFor, type AdaptorOptions, type ConnectionOf } from "./limit.js";
+import { forwardAbort } from "./signal.js";
+import { watchUpload } from "./upload.js";
 
 /** The options of `throttledGoogle`. */
 export interface GoogleOptions extends AdaptorOptions {
@@ -33,11 +36,6 @@ interface Resource {
 
 type Method = (this: Resource, ...args: unknown[]) => unknown;
 
-/** A wait that has ended with a slot or by cancellation, or else with an error. */
-interface Wait {
-  readonly failure?: { readonly error: unknown };
-}
-
 interface Settings {
   readonly limit: Limit;
   readonly connectionOf: ConnectionOf<string>;
@@ -46,8 +44,8 @@ interface Settings {
 
 /**
  * Returns a client of Google that sends each request, redirect and retry when the connection has
- * room: `throttledGoogle(turnstile, connection, drive({ version: "v3", auth }), { fetch })`. The
- * call's auth client signs after the wait, and its timeout begins then.
+ * room: `throttledGoogle(turnstile, connection, drive({ version: "v3", auth }), { fetch })`. A
+ * call keeps its user, a token that expires is renewed, and a timeout begins after the wait.
  *
  * `connection` may be a function of the URL, which returns `null` for a request without a limit.
  *
@@ -98,85 +96,59 @@ function call(settings: Settings, resource: Resource, method: Method, args: unkn
   // The SDK's own order. An API key is a string.
   const auth = [setting((it) => it.params?.auth), setting((it) => it.auth)].find(Boolean);
   const signal = setting((it) => it.signal);
-  const request = new GoogleRequest(settings, { adapter: setting((it) => it.adapter), signal });
+  const sendInTurn = sender(settings, { adapter: setting((it) => it.adapter), signal });
   const fetch = setting((it) => it.fetchImplementation) ?? settings.fetch;
   const throttled = throttling(settings.limit, settings.connectionOf, fetch);
   // `fetch` does not send a cancelled request, and rejects with the error that the SDK expects.
   const fetchImplementation: Fetch = (url, init) =>
     (signal?.aborted ? fetch : throttled)(url, init);
   const own = {
-    adapter: request.adapter,
+    adapter: (prepared: GaxiosOptions, send: Send) => sendInTurn(prepared, send),
     fetchImplementation,
     // With HTTP/2, the SDK would send past the adapter.
     http2: false,
   };
-  const standIn = typeof auth === "object" && { auth: request.standInFor(auth as AuthClient) };
+  const standIn = typeof auth === "object" && { auth: standInFor(auth as AuthClient, sendInTurn) };
   return method.call(resource, { ...params, ...standIn }, { ...options, ...own }, callback);
 }
 
-/** One call of the program, with its retries. */
-class GoogleRequest {
-  readonly #settings: Settings;
-  /** As the program has set them. */
-  readonly #own: Pick<GaxiosOptions, "adapter" | "signal">;
-  #auth: CallsAuth | undefined;
-  /** Set if the next request was prepared after its wait. */
-  #ended: Wait | undefined;
-
-  constructor(settings: Settings, own: Pick<GaxiosOptions, "adapter" | "signal">) {
-    this.#settings = settings;
-    this.#own = own;
-  }
-
-  standInFor(client: AuthClient): AuthClient {
-    const request = (options: GaxiosOptions) => {
-      const auth = (this.#auth = new CallsAuth(client, options));
-      return this.#inTurn(options, (wait) => {
-        this.#ended = wait;
-        return auth.send();
-      });
-    };
-    return { request, getUniverseDomain: client.getUniverseDomain?.bind(client) };
-  }
-
-  /** Gets each prepared request. The SDK has no earlier point for a retry or an API key. */
-  readonly adapter: NonNullable<GaxiosOptions["adapter"]> = async (prepared, send) => {
-    const { adapter, signal } = this.#own;
-    const sendAfter = ({ failure }: Wait) => {
-      // The SDK treats it as any error of a request.
-      if (failure) throw failure.error;
-      return adapter ? adapter(prepared, send) : send(prepared);
-    };
-    this.#auth?.onSigned(prepared);
-    const ended = this.#ended;
-    this.#ended = undefined;
-    if (ended) return await sendAfter(ended);
+/** Returns what sends the requests of one call. `own` has the options that the program has set. */
+function sender(settings: Settings, own: Pick<GaxiosOptions, "adapter" | "signal">): SendInTurn {
+  const { limit, connectionOf } = settings;
+  const { adapter, signal } = own;
+  return async (prepared, send, beforeSending) => {
     // The newer versions of the SDK have added a timeout that already runs.
     const timeout = prepared.signal === signal ? undefined : prepared.timeout;
     if (timeout) prepared.signal = signal;
-    return await this.#inTurn(prepared, async (wait) => {
-      await this.#auth?.renew(prepared);
+    const sendNow = () => {
       if (timeout) {
         const signals = [AbortSignal.timeout(timeout), ...(signal ? [signal] : [])];
         prepared.signal = AbortSignal.any(signals);
       }
-      return await sendAfter(wait);
-    });
-  };
-
-  async #inTurn(options: GaxiosOptions, send: (wait: Wait) => Promise<unknown>) {
-    const { limit, connectionOf } = this.#settings;
-    const { method = "GET", data } = options;
-    const url = String(options.url);
+      return adapter ? adapter(prepared, send) : send(prepared);
+    };
+    // The SDK reports a cancellation in its own way, and treats other errors as those of a request.
+    const fail = (error: unknown) => {
+      if (signal?.aborted) return sendNow();
+      throw error;
+    };
+    const { method = "GET", data } = prepared;
+    const url = String(prepared.url);
     const body = () => (data?.constructor === Object ? JSON.stringify(data) : data);
-    const { signal } = this.#own;
-    const outgoing = { method, url, body, signal };
-    return await withEarlySlot(
-      limit,
-      connectionFor(connectionOf, url),
-      outgoing,
-      () => send({}),
-      (error) => send(signal?.aborted ? {} : { failure: { error } }),
-    );
-  }
+    const waits = new AbortController();
+    const start = async () => {
+      await beforeSending?.();
+      return await (waits.signal.aborted ? fail(waits.signal.reason) : sendNow());
+    };
+    const connection = connectionFor(connectionOf, url);
+    const outgoing = { method, url, body, signal: waits.signal };
+    const stopForwarding = forwardAbort(signal, waits);
+    const stopWatching = watchUpload(data, waits.abort.bind(waits));
+    try {
+      return await withEarlySlot(limit, connection, outgoing, start, fail);
+    } finally {
+      stopForwarding();
+      stopWatching();
+    }
+  };
 }

@@ -1,82 +1,83 @@
-/** Lets an auth client of Google sign a call later, for the user that it had at the call. */
-import type { Fetch } from "./global_fetch.js";
+/**
+ * Keeps a call of Google's SDK with its user. The program's auth client signs it at once, as it
+ * does without an adaptor, and never after it has changed.
+ */
+import { AuthState, type AuthClient, type GaxiosOptions, type Send } from "./google_state.js";
+import { Token } from "./google_token.js";
 
-type Send = (options: GaxiosOptions) => Promise<unknown>;
+/** After these statuses, an auth client may refresh its token and repeat the request. */
+const REJECTIONS = [401, 403];
 
-/** The options of the SDK's HTTP library that the adaptor reads or sets. */
-export interface GaxiosOptions {
-  readonly url?: string | URL;
-  readonly method?: string;
-  readonly data?: object;
-  readonly timeout?: number;
-  readonly adapter?: ((options: GaxiosOptions, send: Send) => Promise<unknown>) | undefined;
-  readonly fetchImplementation?: Fetch;
-  headers?: RequestInit["headers"];
-  signal?: AbortSignal | undefined;
+/** Waits for the slot of a signed request, calls `beforeSending`, and sends it. */
+export type SendInTurn = (
+  prepared: GaxiosOptions,
+  send: Send,
+  beforeSending?: () => Promise<void>,
+) => Promise<unknown>;
+
+/** Returns what the SDK calls in place of `auth`. */
+export function standInFor(auth: AuthClient, sendInTurn: SendInTurn): AuthClient {
+  const request = async (options: GaxiosOptions) => {
+    const state = new AuthState(auth.getClient ? await auth.getClient() : auth);
+    return await new SignedCall(state, options, sendInTurn).run(auth);
+  };
+  return { request, getUniverseDomain: auth.getUniverseDomain?.bind(auth) };
 }
 
-interface Credentials {
-  readonly access_token?: string | null;
-  readonly refresh_token?: string | null;
-}
-
-export interface AuthClient {
-  readonly credentials?: Credentials;
-  readonly request: Send;
-  readonly getUniverseDomain?: (() => Promise<string>) | undefined;
-}
-
-export class CallsAuth {
-  #client: AuthClient;
-  #credentials: Credentials;
+class SignedCall {
+  readonly #state: AuthState;
   readonly #options: GaxiosOptions;
+  readonly #sendInTurn: SendInTurn;
+  /** The outcome, if a private client has taken the call over. */
+  readonly #takenOver = Promise.withResolvers();
+  #signer: AuthClient;
+  #token: Token | undefined;
+  /** The request that was signed last. A retry for another reason is the same object. */
+  #signed: GaxiosOptions | undefined;
+  /** A client repeats a rejected request only once. */
+  #maySignAgain = true;
 
-  constructor(client: AuthClient, options: GaxiosOptions) {
-    this.#client = client;
-    this.#credentials = { ...client.credentials };
+  constructor(state: AuthState, options: GaxiosOptions, sendInTurn: SendInTurn) {
+    this.#state = state;
     this.#options = options;
+    this.#sendInTurn = sendInTurn;
+    this.#signer = state.client;
   }
 
-  send(): Promise<unknown> {
-    return this.#signer().request(this.#options);
-  }
-
-  /** Follows a refresh: the token with which the call was signed is that of its user. */
-  onSigned({ headers }: GaxiosOptions): void {
-    const { credentials } = this.#client;
-    const token = credentials?.access_token;
-    if (token && new Headers(headers).get("authorization")?.endsWith(` ${token}`))
-      this.#credentials = { ...credentials };
-  }
-
-  /**
-   * Gives a retry the headers of a new request. The SDK would repeat the first token, however long
-   * the retry has waited.
-   */
-  async renew(retry: GaxiosOptions): Promise<void> {
-    const { promise: prepared, resolve } = Promise.withResolvers<GaxiosOptions>();
-    // The new request goes no further, so that no hook sees a response to it.
-    const adapter = (options: GaxiosOptions) => {
-      resolve(options);
-      return new Promise<never>(() => undefined);
-    };
-    await Promise.race([prepared, this.#signer().request({ ...this.#options, adapter })]);
-    retry.headers = (await prepared).headers;
-    this.onSigned(retry);
-  }
-
-  /** A program may share one auth client, and call `setCredentials` for each user. */
-  #signer(): AuthClient {
-    if (!isSameUser(this.#credentials, this.#client.credentials ?? {})) {
-      const view = Object.create(this.#client) as AuthClient;
-      this.#client = Object.assign(view, { credentials: this.#credentials });
+  async run(auth: AuthClient): Promise<unknown> {
+    try {
+      const answered = auth.request({ ...this.#options, adapter: this.#adapter });
+      return await Promise.race([answered, this.#takenOver.promise]);
+    } finally {
+      this.#token?.release();
     }
-    return this.#client;
   }
-}
 
-function isSameUser(before: Credentials, now: Credentials): boolean {
-  if (before.refresh_token) return before.refresh_token === now.refresh_token;
-  // A client without any token fetches its own.
-  return !before.access_token || before.access_token === now.access_token;
+  readonly #adapter = async (prepared: GaxiosOptions, send: Send): Promise<unknown> => {
+    const token = (this.#token ??= Token.of(this.#state, prepared));
+    if (prepared !== (this.#signed ?? prepared)) {
+      token.replace(prepared, this.#signer);
+      this.#maySignAgain = false;
+    }
+    this.#signed = prepared;
+    const update = () => token.update(prepared, this.#options);
+    const response = await this.#sendInTurn(prepared, send, update);
+    const isRejected = REJECTIONS.includes((response as { status: number }).status);
+    if (!isRejected || !this.#maySignAgain || this.#state.isCurrent) return response;
+    // The program's client would repeat the request for its present user, so it gets no answer.
+    this.#takenOver.resolve(this.#takeOver(token.signer(), prepared, response));
+    return await new Promise<never>(() => undefined);
+  };
+
+  /** Lets `signer` treat the response as that of its own request, by the SDK's rules. */
+  async #takeOver(signer: AuthClient, sent: GaxiosOptions, response: unknown): Promise<unknown> {
+    this.#signer = signer;
+    this.#maySignAgain = false;
+    const adapter = async (prepared: GaxiosOptions, send: Send) => {
+      if (this.#signed !== sent) return await this.#adapter(prepared, send);
+      this.#signed = prepared;
+      return response;
+    };
+    return await signer.request({ ...this.#options, adapter });
+  }
 }

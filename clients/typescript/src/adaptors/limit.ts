@@ -15,6 +15,7 @@ import type { Observation } from "../observation.js";
 import { OwnPermit } from "../calls/own_permit.js";
 import type { Permit, TokenCount } from "../permit.js";
 import { warn } from "../base/process_warning.js";
+import { RANK, type Rank } from "../arguments/rank.js";
 import {
   MAX_PAUSE_SECONDS,
   MAX_WAIT_SECONDS,
@@ -137,15 +138,17 @@ export class Attempt {
   protected countsTokens = false;
   readonly #limit: Limit;
   readonly #connection: AnyConnection | null;
+  readonly #rank: Rank | undefined;
   #meter: Meter | undefined;
   #permit: Permit | undefined;
   /** Set until the response has ended. */
   #hold: Hold | undefined;
   #cleanUp: (() => void) | undefined;
 
-  constructor(limit: Limit, connection: AnyConnection | null) {
+  constructor(limit: Limit, connection: AnyConnection | null, rank?: Rank) {
     this.#limit = limit;
     this.#connection = connection;
+    this.#rank = rank;
   }
 
   /**
@@ -172,7 +175,7 @@ export class Attempt {
     for (;;) {
       this.countsTokens = limits.length > 0;
       const counts = this.countsTokens ? await this.#estimate(request, limits) : undefined;
-      const options = { ...counts, signal, maxWaitSeconds, label };
+      const options = { ...counts, signal, maxWaitSeconds, label, [RANK]: this.#rank };
       try {
         return await throttler.throttle(connection, sendRequest, options);
       } catch (error) {

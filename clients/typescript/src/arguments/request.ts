@@ -13,6 +13,7 @@ import type {
 } from "../connection.js";
 import { InvalidRequestError } from "../errors.js";
 import { refuseNearMisses } from "./near_misses.js";
+import { RANK, type Rank } from "./rank.js";
 import type { CauseWatcher } from "../tracing/causes.js";
 import type { OuterCall } from "../nesting/outer_call.js";
 import { parseLimits, type ParsedLimit } from "./rate_limits.js";
@@ -92,6 +93,7 @@ export interface ParsedRequest {
   /** Empty if it has none. */
   readonly label: string;
   readonly signal: AbortSignal | undefined;
+  readonly rank?: Rank | undefined;
   /** The calls with holds inside which it is made. They may have the places that it waits for. */
   readonly outerCalls?: readonly OuterCall[];
 }
@@ -158,6 +160,7 @@ function parse(
     supersedes: boolean("supersede", extra["supersede"] ?? true),
     label: optional(extra["label"], parseLabel) ?? "",
     signal: optional(extra["signal"], signal),
+    rank: (extra as { [RANK]?: Rank })[RANK],
   };
 }
 

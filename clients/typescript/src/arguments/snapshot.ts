@@ -10,18 +10,23 @@ import { CONNECTION_FIELDS } from "./near_misses.js";
  */
 export function snapshot<T>(value: T, copies?: Map<object, unknown>): T {
   if (typeof value !== "object" || value === null) return value;
-  const prototype = Object.getPrototypeOf(value) as object | null;
-  // A test runner's sandbox has an `Object.prototype` of its own.
-  const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null;
-  if (!isPlain && !Array.isArray(value)) return copyInstance(value) as T;
-  if (Symbol.asyncIterator in value) return value;
+  const isPlain: boolean = isPlainData(value);
+  if (!isPlain) return copyInstance(value) as T;
   copies ??= new Map();
   if (copies.has(value)) return copies.get(value) as T;
   const copy = (Array.isArray(value) ? value.slice() : { ...value }) as Record<string, unknown>;
-  Object.setPrototypeOf(copy, prototype);
+  Object.setPrototypeOf(copy, Object.getPrototypeOf(value) as object | null);
   copies.set(value, copy);
   for (const name of Object.keys(copy)) copy[name] = snapshot(copy[name], copies);
   return copy as T;
+}
+
+/** Whether a value is an array, or an object without a class that is not a stream. */
+export function isPlainData(value: unknown): value is object {
+  if (typeof value !== "object" || value === null || Symbol.asyncIterator in value) return false;
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  // A test runner's sandbox has an `Object.prototype` of its own.
+  return prototype === null || Object.getPrototypeOf(prototype) === null || Array.isArray(value);
 }
 
 /** Copies the named properties that an object has. They may be inherited, or be getters. */

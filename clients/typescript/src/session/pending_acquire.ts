@@ -33,9 +33,9 @@ export interface PendingAcquire {
   readonly mode: "wait" | "try";
   /** Start of the wait, by this process's monotonic clock in nanoseconds. */
   readonly beganAt: bigint;
-  /** The time by which it has its place: `beganAt`, or that of the call that it has replaced. */
+  /** The time by which it has its place: `beganAt`, or that of the request that it follows. */
   readonly queuedAt: bigint;
-  /** Its number in the order of `queuedAt`. Unlike a time, the number is unique. */
+  /** Its number in the order of `queuedAt`. Unlike a time, it is unique to its call. */
   readonly arrival: number;
   readonly listener: AcquireListener;
   /** Request id that is sent to the nodes. */

@@ -24,6 +24,7 @@ import type { Holds } from "../holds/holds.js";
 import type { ClientLog } from "../base/log.js";
 import { random } from "../base/random.js";
 import type { ReadinessWatch } from "./readiness.js";
+import type { Rank } from "../arguments/rank.js";
 import type { ParsedRequest } from "../arguments/request.js";
 import { timeouts } from "../base/timeouts.js";
 import type { AcquireSender, SendAcquire } from "./acquire_sender.js";
@@ -56,6 +57,9 @@ const KEEPS_PLACE_AFTER_NANOS = 1_000_000_000n;
 const ASK_WAIT_NANOS = BigInt(ASK_WAIT_MS) * 1_000_000n;
 
 let arrivals = 0;
+
+/** Where the first request with each rank was queued, in any session. */
+const positions = new WeakMap<Rank, Pick<PendingAcquire, "queuedAt" | "arrival">>();
 
 /** What all sessions of a client share. */
 export interface SessionContext {
@@ -141,18 +145,21 @@ export class SessionClient implements LinkListener {
     const { maxWaiting, countWaiting } = this.#context;
     if (countWaiting() >= maxWaiting) throw tooManyWaiting(maxWaiting);
     const beganAt = clock.nanos();
+    const former = earlier ?? (request.rank && positions.get(request.rank));
+    const { queuedAt, arrival } = former ?? { queuedAt: beganAt, arrival: arrivals++ };
+    if (request.rank) positions.set(request.rank, { queuedAt, arrival });
     const pending: PendingAcquire = {
       request,
       mode,
       beganAt,
-      queuedAt: earlier?.queuedAt ?? beganAt,
-      arrival: earlier?.arrival ?? arrivals++,
+      queuedAt,
+      arrival,
       listener,
       id: request.requestId,
       attempt: this.#unanswered.take(request.requestId),
       deliveryBound: minDeliveryBound(request),
       isSent: false,
-      keepsPlace: earlier !== undefined,
+      keepsPlace: former !== undefined,
       isDelayed: false,
       failures: 0,
       isRenamed: false,

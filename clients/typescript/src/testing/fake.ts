@@ -1,4 +1,5 @@
 /** A client for tests. It needs no nodes, and its clock stands still until a test advances it. */
+import type { Rank } from "../arguments/rank.js";
 import { isDate } from "node:util/types";
 
 import { onAbort } from "../base/abort.js";
@@ -103,6 +104,8 @@ export class FakeTurnstile extends Throttler {
   readonly #connections = new Map<string, FakeConnection>();
   readonly #queues = new Map<string, Waiter[]>();
   readonly #tickets = new FakeTickets();
+  /** The arrival of the first request with each rank. */
+  readonly #ranks = new WeakMap<Rank, bigint>();
   /** The last grant of each chosen id of each connection. */
   readonly #granted = new Map<string, { request: ParsedRequest; at: bigint }>();
   readonly #grants: FakeGrant[] = [];
@@ -323,16 +326,17 @@ export class FakeTurnstile extends Throttler {
     }
   }
 
-  /** Returns the arrival of a request, which may take over that of a ticket or of a waiter. */
+  /** Returns the arrival of a request, which may take over that of a waiter, ticket or rank. */
   #arrive(key: string, request: ParsedRequest): bigint {
     const connection = this.#connectionOf(key);
-    const { ticket } = request;
+    const { ticket, rank } = request;
     // The tenant keeps its turns if it has this request before it loses the earlier one.
     connection.arrive(request);
     try {
       const held = ticket === undefined ? undefined : this.#tickets.redeem(key, ticket, this.#now);
       for (const absent of held?.back ?? []) connection.leave(absent.request);
-      return this.#supersede(request)?.arrival ?? held?.arrival ?? this.#sequence;
+      const arrival = this.#supersede(request)?.arrival ?? held?.arrival ?? this.#sequence;
+      return rank ? this.#ranks.getOrInsert(rank, arrival) : arrival;
     } catch (error) {
       connection.leave(request);
       throw error;

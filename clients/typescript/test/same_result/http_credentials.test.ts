@@ -50,6 +50,28 @@ testPrograms("credentials", [
     },
   },
   {
+    name: "a call has the interceptors that its instance had at the time",
+    calls: 3,
+    run: ({ url, createAxios }) => {
+      const api = createAxios({ baseURL: url, headers: { common: { "x-signed": "yes" } } });
+      let present = "";
+      const requests = ["alice", "bob", "carol"].map((user) => {
+        present = user;
+        api.interceptors.response.clear();
+        api.interceptors.response.use((response) => ({ ...response, data: [user, response.data] }));
+        // Those of earlier users stay, and `runWhen` skips them.
+        api.interceptors.request.use(
+          (config) => ({ ...config, auth: { username: user, password: "secret" } }),
+          null,
+          { runWhen: ({ headers }) => headers.has("x-signed") && user === present },
+        );
+        return api.get(`/${user}`);
+      });
+      api.interceptors.request.clear();
+      return Promise.all(requests.map(outcomeOf));
+    },
+  },
+  {
     name: "an interceptor logs in with its own instance, once for all requests",
     calls: 1 + 4,
     run: ({ url, createAxios }) => {

@@ -5,7 +5,7 @@ import { setImmediate } from "node:timers/promises";
 
 import axios, { type AxiosInstance, type AxiosRequestConfig } from "axios";
 
-import { throttledFetch } from "../../src/index.js";
+import { throttledAxios, throttledFetch } from "../../src/index.js";
 import { client } from "../support/client.js";
 import {
   AXIOS_ADAPTORS,
@@ -20,10 +20,24 @@ class Credentials {
   key = "";
 }
 
+/** A copy of it has no key. */
+class Secret {
+  #key = "";
+
+  set key(key: string) {
+    this.#key = key;
+  }
+
+  toJSON() {
+    return { key: this.#key };
+  }
+}
+
 /** The objects that a program fills anew for each customer. */
 class Reused {
   readonly record = { key: "" };
   readonly instance = new Credentials();
+  readonly secret = new Secret();
   readonly pair = ["key", ""];
   readonly headers = new Headers();
   readonly map = new Map<string, string>();
@@ -41,6 +55,7 @@ class Reused {
 
   fill(key: string): void {
     this.record.key = this.instance.key = this.pair[1] = this.url.pathname = key;
+    this.secret.key = key;
     for (const one of [this.headers, this.map, this.query, this.form, this.request.headers])
       one.set("key", key);
     this.bytes.fill(key.charCodeAt(0));
@@ -71,6 +86,12 @@ const FETCH_CALLS: Record<string, (it: Reused) => Parameters<typeof fetch>> = {
 const AXIOS_CALLS: Record<string, (it: Reused) => AxiosRequestConfig> = {
   "headers and JSON": (it) => ({ method, headers: it.record, data: it.record }),
   URLSearchParams: (it) => ({ params: it.query }),
+  "an instance of a class": (it) => ({ method, data: it.instance }),
+  "an instance with private fields": (it) => ({ method, data: it.secret }),
+  "nested instances": (it) => ({ method, data: { all: [it.instance, it.secret] } }),
+  "parameters of an own class": (it) => ({ params: it.instance }),
+  // The oldest version does not accept them.
+  ...(axios.VERSION !== "1.6.0" && { Headers: (it) => ({ headers: it.headers as never }) }),
   "nested parameters": (it) => ({ params: { since: it.date, of: [it.record] } }),
   FormData: (it) => ({ method, data: it.form }),
   Buffer: (it) => ({ method, data: Buffer.from(it.bytes.buffer) }),
@@ -126,6 +147,16 @@ test("a program may change its objects while a request waits", async (t) => {
       });
     }
   }
+
+  await t.test("an interceptor gets the very instance if that has not changed", async (t) => {
+    const { url } = await startPlatform(t);
+    const [api, data] = [throttledAxios(turnstile, hourly(), axios), new Secret()];
+    api.interceptors.request.use((config) => {
+      assert.equal(config.data, data);
+      return config;
+    });
+    await api.post(url, data, { proxy: false });
+  });
 
   await t.test("a redirect and a pause belong to the customer of the call", async (t) => {
     const refusal = { status: 429, headers: { "retry-after": "3000" } };

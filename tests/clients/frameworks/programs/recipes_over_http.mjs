@@ -88,7 +88,7 @@ async function checkRefusalInBody() {
 
 /** The token and all timeouts expire while a request waits, and again while its retry waits. */
 async function checkExpiryDuringWaits() {
-  const { user } = await import("./same_result/google.mjs");
+  const { passAnHour, user } = await import("./same_result/google.mjs");
   const timeouts = [];
   mock.method(
     AbortSignal,
@@ -104,7 +104,7 @@ async function checkExpiryDuringWaits() {
     const answered = files.list({ auth }, { rootUrl, timeout: 600_000 });
     for (const sent of [0, 1]) {
       await until(() => seen.length === before + sent && fake.waiting.length === 1);
-      if (auth.credentials) auth.credentials.expiry_date = Date.now() - 1;
+      passAnHour();
       for (const timeout of timeouts) timeout.abort();
       await fake.advance(3600);
     }

@@ -1,6 +1,11 @@
 // Programs that use Google Drive.
+import { Buffer } from "node:buffer";
+import { generateKeyPairSync } from "node:crypto";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
+import { mock } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { URLSearchParams } from "node:url";
 
 import { auth, drive } from "@googleapis/drive";
 
@@ -8,6 +13,9 @@ import { moving, settled } from "./routes.mjs";
 
 export const plainClient = (auth) => drive({ version: "v3", auth });
 
+mock.timers.enable({ apis: ["Date"], now: Date.now() });
+
+export const passAnHour = () => mock.timers.tick(3_600_000);
 const inAnHour = () => Date.now() + 3_600_000;
 const dataOf = ({ data }) => data;
 const QUICK_RETRY = { retryDelay: 0, retryBackoff: async () => undefined };
@@ -24,7 +32,80 @@ export function user(name, credentials = { expiry_date: inAnHour() }) {
   return client;
 }
 
-const expire = (client) => (client.credentials.expiry_date = Date.now() - 1);
+const { privateKey: key } = generateKeyPairSync("rsa", {
+  modulusLength: 2048,
+  privateKeyEncoding: { type: "pkcs8", format: "pem" },
+  publicKeyEncoding: { type: "spki", format: "pem" },
+});
+
+/** Gives a client a token server in memory, whose tokens name their user and end with a number. */
+function withTokenServer(client, issued = []) {
+  const { transporter } = client;
+  const send = transporter.request.bind(transporter);
+  transporter.request = async (options) => {
+    if (!String(options.url).endsWith("/token")) return await send(options);
+    const form = new URLSearchParams(options.data);
+    const [, claims] = form.get("assertion")?.split(".") ?? [];
+    const name = claims
+      ? JSON.parse(Buffer.from(claims, "base64url")).sub
+      : form.get("refresh_token");
+    return { data: { access_token: `${name}-${issued.push(name)}`, expires_in: 3600 } };
+  };
+  return client;
+}
+
+export const oauthClient = (issued) => withTokenServer(new auth.OAuth2(), issued);
+
+export const serviceAccount = (subject) =>
+  withTokenServer(new auth.JWT({ email: "robot@example.com", key, scopes: ["drive"], subject }));
+
+/** The ways in which a program gives a shared auth client its next user. */
+export const SWITCHES = {
+  "a refresh token": {
+    create: () => oauthClient(),
+    switchTo: (client, name) => client.setCredentials({ refresh_token: name }),
+  },
+  "a refresh handler": {
+    create: () => oauthClient(),
+    switchTo(client, name) {
+      client.setCredentials({});
+      client.refreshHandler = user(name).refreshHandler;
+    },
+  },
+  "the subject of a service account": {
+    create: () => serviceAccount(),
+    switchTo: (client, subject) => Object.assign(client, { subject, gtoken: null }).authorize(),
+  },
+  "the token of another service account": {
+    create: () => serviceAccount(),
+    switchTo: async (client, name) => client.setCredentials(await serviceAccount(name).authorize()),
+  },
+};
+
+/** Makes a call for each user. Nothing here needs more than a turn to sign one. */
+export async function callAsEach(client, switchTo, call) {
+  const calls = [];
+  for (const name of ["alice", "bob", "carol"]) {
+    await switchTo(client, name);
+    calls.push(call(name));
+    await nextTurn();
+  }
+  return calls;
+}
+
+const switching = Object.entries(SWITCHES).map(([way, { create, switchTo }]) => [
+  `a shared auth client gets its next user by ${way}`,
+  {
+    async run({ url: rootUrl, createClient }) {
+      const [shared, saved] = [create(), []];
+      shared.on("tokens", (it) => saved.push([shared.credentials.refresh_token, it.access_token]));
+      const { files } = createClient(shared);
+      const get = (fileId) => files.get({ fileId }, { rootUrl });
+      const results = await settled(await callAsEach(shared, switchTo, get), dataOf);
+      return [results, saved, shared.credentials.access_token];
+    },
+  },
+]);
 
 export const programs = {
   "a call has its own credential, or else that of its client": {
@@ -55,10 +136,31 @@ export const programs = {
       return settled(calls, dataOf);
     },
   },
+  ...Object.fromEntries(switching),
+  "a call without a token fails, although its client gets one later": {
+    async run({ url: rootUrl, createClient }) {
+      const shared = oauthClient();
+      const { files } = createClient(shared);
+      const anonymous = settled([files.list({}, { rootUrl })], dataOf);
+      await nextTurn();
+      shared.setCredentials({ access_token: "bob" });
+      return [await anonymous, dataOf(await files.list({}, { rootUrl }))];
+    },
+  },
+  "the client keeps the token that replaces a rejected one, and tells its listener": {
+    route: ({ headers }) => (headers.authorization.endsWith("old") ? { status: 401 } : undefined),
+    async run({ url: rootUrl, createClient }) {
+      const [alice, saved] = [oauthClient(), []];
+      alice.setCredentials({ access_token: "old", refresh_token: "alice" });
+      alice.on("tokens", ({ access_token }) => saved.push(access_token));
+      const list = async () => dataOf(await createClient(alice).files.list({}, { rootUrl }));
+      return [await list(), await list(), saved];
+    },
+  },
   "tokens expire before their requests are sent": {
     async run({ url: rootUrl, createClient, beforeSending }) {
       const [alice, bob] = [user("alice"), user("bob")];
-      await beforeSending(() => [alice, bob].forEach(expire));
+      await beforeSending(passAnHour);
       const { files } = createClient(alice);
       const calls = [files.list({}, { rootUrl }), files.list({ auth: bob }, { rootUrl })];
       return await settled(calls, dataOf);
