@@ -79,7 +79,7 @@ class ManualTime:
 
 def install_manual_time(monkeypatch: pytest.MonkeyPatch, tests: ModuleType) -> None:
     """Makes the ages of requests and grants independent of the speed of the machine."""
-    clock, create = ManualTime(), PendingAcquire.__init__
+    clock = ManualTime()
     for module in (
         "_wire.faults",
         "_wire.link",
@@ -93,12 +93,6 @@ def install_manual_time(monkeypatch: pytest.MonkeyPatch, tests: ModuleType) -> N
         monkeypatch.setattr(f"turnstile.{module}.time", clock)
     monkeypatch.setattr(f"{__name__}.time", clock)
     monkeypatch.setattr(tests, "time", clock, raising=False)
-    # The default of this field is bound to the real clock.
-    monkeypatch.setattr(
-        PendingAcquire,
-        "__init__",
-        lambda self, **fields: create(self, began_at=clock.monotonic_ns(), **fields),
-    )
 
 
 def connected_protocol() -> tuple[SessionProtocol, Recorder]:

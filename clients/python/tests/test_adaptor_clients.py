@@ -6,6 +6,7 @@ import asyncio
 import copy
 import pickle
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -163,6 +164,34 @@ def test_tasks_whose_auth_flows_share_a_lock_all_end(client, platform, name, mon
     monkeypatch.setattr(_gate, "_LONGEST_KEEP_SECONDS", 0.05)
     asyncio.run(main())
     assert len(platform.seen) == 6
+
+
+@pytest.mark.parametrize("library", [*HTTPX.values(), None], ids=[*HTTPX, "requests"])
+def test_the_elapsed_time_of_a_response_is_without_the_wait(library, platform):
+    class Slow(FakeTurnstile):
+        def _acquire(self, pending):
+            asked_at.append(time.perf_counter())
+            time.sleep(0.05)
+            granted_at.append(time.perf_counter())
+            return super()._acquire(pending)
+
+    async def get_async():
+        async with library.client(Slow(), hourly("a"), follow_redirects=True) as http:
+            return await http.get(platform.url)
+
+    asked_at, granted_at = [], []
+    platform.answers.append(Answer(302, {"location": "/next"}))
+    if library is None:
+        with ThrottlingSession(Slow(), hourly("a")) as http:
+            response = http.get(platform.url)
+    elif library.is_async:
+        response = asyncio.run(get_async())
+    else:
+        with library.client(Slow(), hourly("a"), follow_redirects=True) as http:
+            response = http.get(platform.url)
+    first, second = (it.elapsed.total_seconds() for it in (*response.history, response))
+    assert first < asked_at[1] - granted_at[0]
+    assert second < time.perf_counter() - granted_at[1]
 
 
 def test_preparing_a_request_takes_no_slot(platform):

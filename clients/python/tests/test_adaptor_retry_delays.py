@@ -184,10 +184,10 @@ def test_a_pause_without_effect_lets_no_retry_go_early(client, platform, name, m
 
 def test_a_queue_that_is_full_during_the_delay_fails_no_retry(platform, sleeps):
     class Full(FakeTurnstile):
-        def acquire(self, *args, **options):
+        def _acquire(self, pending):
             if platform.seen and not sleeps:
                 raise BoundReached("the queue is full", bound="waiters", retry_after=1)
-            return super().acquire(*args, **options)
+            return super()._acquire(pending)
 
     platform.answers.append(refusal())
     assert get(Full(), platform).status_code == 200

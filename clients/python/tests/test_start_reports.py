@@ -297,3 +297,15 @@ def test_the_start_of_a_call_that_is_ending_is_left_to_its_end() -> None:
     protocol.done(slot)
     (ended,) = link.sent
     assert ended.done.started_age.ToNanoseconds() == MILLISECOND
+
+
+def test_a_delay_after_the_delivery_bound_counts_in_the_duration() -> None:
+    protocol, link = connected_protocol()
+    permit = acquire_permit(protocol, delivery=0.1, report_within=1)
+    link.take_kinds()
+    time.sleep(0.3)
+    with permit:
+        permit.start()
+    (ended,) = link.sent
+    assert ended.done.started_age.ToNanoseconds() == 100 * MILLISECOND
+    assert ended.done.duration.ToNanoseconds() >= 200 * MILLISECOND

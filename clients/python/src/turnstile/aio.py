@@ -109,6 +109,8 @@ class AsyncTurnstile(AsyncThrottling):
             if inner is not None:
                 first.watch(inner)
             session.acquire(pending)
+            if pending.on_asked is not None:
+                pending.on_asked()
             if span is not None:
                 first.explain(span)
             await completion(pending.answer)

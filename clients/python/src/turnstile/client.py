@@ -236,6 +236,8 @@ class Turnstile(BlockingThrottling):
             if inner is not None:
                 first.watch(inner)
             session.acquire(pending)
+            if pending.on_asked is not None:
+                pending.on_asked()
             if span is not None:
                 first.explain(span)
             held = pending.answer.result()

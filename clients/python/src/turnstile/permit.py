@@ -261,10 +261,15 @@ class BasePermit:
 
         Does not block. Does nothing if the permit has ended.
         """
-        if self._end():
-            self._has_no_call = True
-            self._finish_hold(ends_hold=False)
-            self._slot.give_back()
+        self._end_unused()()
+
+    def _end_unused(self) -> Callable[[], None]:
+        """Ends the permit of a call that will not start. The result gives its slot back."""
+        if not self._end():
+            return lambda: None
+        self._has_no_call = True
+        self._finish_hold(ends_hold=False)
+        return self._slot.give_back
 
     def _postpone(self) -> Callable[[], bool]:
         """See :meth:`Slot.postpone`. A hold can't wait for a call that may never start."""

@@ -412,6 +412,8 @@ class FakeTurnstile(BlockingThrottling):
     def _admit(self, pending: PendingAcquire) -> Waiter:
         """Gives a request its place, or raises the error with which a node refuses it."""
         self._check_reachable()
+        if pending.on_asked is not None:
+            pending.on_asked()
         connection, ticket, now = pending.connection, pending.message.ticket, self.clock.nanos
         for limit in all_limits(connection):
             find_zone(limit.time_zone)

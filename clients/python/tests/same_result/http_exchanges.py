@@ -7,9 +7,11 @@ import io
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
+from unittest.mock import patch
 
 import requests
 from harness import until, wait_until
+from requests.adapters import HTTPAdapter
 from urllib3 import Retry
 
 from .http_rig import PASSWORD, Caller
@@ -71,6 +73,19 @@ def a_hook_that_signs_each_redirect(it: Caller) -> None:
 
     it.http.event_hooks = {"request": [sign_async if it.is_async else sign]}
     it.call("/redirect?status=302&to=/next")
+    it.call("/")
+    it.results.append(len(it.http.event_hooks["request"]))
+
+
+@exchange(("client",), "requests")
+def the_adapter_of_a_session(it: Caller) -> None:
+    adapter, mounted = it.http.get_adapter(it.url), it.http.adapters["http://"]
+    it.results.append((isinstance(adapter, HTTPAdapter), adapter == mounted, mounted == adapter))
+    adapter.max_retries = Retry(2, status_forcelist=[500])
+    it.http.mount(it.url, adapter)
+    it.call("/flaky?status=500")
+    with patch.object(adapter, "add_headers", header("x-key", lambda: "patched")):
+        it.results.append("add_headers" in vars(mounted))
     it.call("/")
 
 

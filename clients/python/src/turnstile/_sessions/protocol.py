@@ -196,7 +196,7 @@ class SessionProtocol:
         pending.asked_at = time.monotonic_ns()
         self._add(pending)
         # A new request goes to the end of the queue, so it needs no age.
-        self._send_or_park(pending, with_age=earlier is not None)
+        self._send_or_park(pending, with_age=earlier is not None or pending.inherited_nanos > 0)
         self._add_expiry(pending)
 
     def cancel(self, pending: PendingAcquire) -> None:

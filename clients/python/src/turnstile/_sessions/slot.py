@@ -72,8 +72,9 @@ class SessionSlot:
         if self.grant.report_start or held.report_at is not None:
             self._session.report_start(held)
         # Measured last: waking the session's thread can delay this thread, and the reported age
-        # must not be below the true one.
-        held.started_age = self.grant.age_nanos()
+        # must not be below the true one. A node counts no start after the delivery bound, so any
+        # further delay must be a part of the duration.
+        held.started_age = min(self.grant.age_nanos(), self.grant.delivery_nanos)
 
     def mark_arrived(self) -> None:
         """Ends the duration of the call, which has certainly reached its platform."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from asyncio import AbstractEventLoop
+from collections.abc import Callable
 from concurrent.futures import Future
 from dataclasses import dataclass, field
 from functools import lru_cache
@@ -110,13 +111,15 @@ class PendingAcquire:
     """The tightest delivery bound of the limits; 0 means no bound."""
     timeout_seconds: float | None
     max_wait_seconds: float | None
+    began_at: int
+    """In nanoseconds of the monotonic clock."""
     defer_after_seconds: float | None = None
     supersedes: bool = True
     """Whether it may take the place of a waiting request of its session with the same id."""
-    began_at: int = field(default_factory=time.monotonic_ns)
-    """In nanoseconds of the monotonic clock."""
     inherited_nanos: int = 0
     """How long the request whose place it took had waited."""
+    on_asked: Callable[[], None] | None = None
+    """Gives back the slot that it replaces, once no younger request can get that slot."""
     asked_at: int = 0
     """When the node's time to answer began, in nanoseconds of the monotonic clock. It is later than
     ``began_at`` if this process has delayed the request.
@@ -159,8 +162,11 @@ class PendingAcquire:
         request_id: object = None,
         defer_after: float | None = None,
         ticket: str | None = None,
+        queued_at: int | None = None,
+        on_asked: Callable[[], None] | None = None,
     ) -> PendingAcquire:
-        """Checks the arguments of a caller.
+        """Checks the arguments of a caller. With ``queued_at``, the request has the rank of an
+        earlier one.
 
         Raises :class:`~turnstile.InvalidInput` that names the argument.
         """
@@ -184,6 +190,7 @@ class PendingAcquire:
         used_id, attempt = new_ids()
         if request_id is not None:
             used_id = _check.request_id("request_id", request_id)
+        now = time.monotonic_ns()
         return cls(
             connection=connection,
             message=message,
@@ -199,6 +206,9 @@ class PendingAcquire:
                 "max_wait", max_wait, 0, _check.MAX_WAIT_SECONDS
             ),
             defer_after_seconds=defer_after,
+            began_at=now,
+            inherited_nanos=0 if queued_at is None else now - queued_at,
+            on_asked=on_asked,
         )
 
     @property

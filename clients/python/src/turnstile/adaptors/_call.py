@@ -6,11 +6,13 @@ Must not: know a library.
 from __future__ import annotations
 
 import logging
+import math
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import asdict, dataclass
+from functools import partial
 from typing import Any
 
 from .. import _check
@@ -18,8 +20,17 @@ from .._base.threads import is_session_thread
 from .._base.time import monotonic
 from .._holds.end import wait_written, written
 from .._holds.lease import CancelOnLoss, Lease
-from ..connection import Connection
-from ..errors import BoundReached, InvalidInput, NotNow, NotOpen, TurnstileError, Unavailable
+from .._wire.pending import PendingAcquire
+from ..connection import Connection, all_limits
+from ..errors import (
+    BoundReached,
+    DeadlineExceeded,
+    InvalidInput,
+    NotNow,
+    NotOpen,
+    TurnstileError,
+    Unavailable,
+)
 from ..permit import AsyncPermit, BasePermit, Permit, TokenCount, report_start
 from ..throttling import AsyncThrottling, BlockingThrottling
 from ._refusal import read_refusal
@@ -37,6 +48,9 @@ DEFAULT_MAX_PAUSE = 3600.0
 
 _FIRST_NAP_SECONDS = 0.05
 """After a slot that came too early, the time until the next request. It doubles each time."""
+
+_REFUND_SECONDS = 1.0
+"""How long a node may need to free a slot that was given back."""
 
 _log = logging.getLogger("turnstile")
 
@@ -119,6 +133,27 @@ class BaseCall(ABC):
             self._estimate is None or request == self._request
         )
 
+    def competes_with(self, connection: Connection) -> bool:
+        """Whether a request of a connection might wait for the slot of this call."""
+        own = self.connection
+        return (own.platform, own.connection) == (connection.platform, connection.connection)
+
+    def longest_preparation(self) -> float:
+        """In how many seconds a call that has just got its slot must be sent at the latest.
+
+        It may spend half of its longest guard. The other half is for the way to the platform.
+        """
+        assert self._permit is not None
+        guards = [
+            (limit.window_seconds or math.inf) / 2
+            if limit.guard_seconds is None
+            else limit.guard_seconds
+            for limit in all_limits(self.connection)
+        ]
+        # Only the node knows the limits of an operator.
+        at_node = self._permit._slot.grant.report_within_nanos / _check.NANOS or math.inf
+        return (self._permit.start_within or 0) + min([at_node, *guards]) / 2
+
     def give_back(self) -> None:
         """Returns the slot of an attempt that has sent nothing. Any thread may call this."""
         permit, self._permit = self._permit, None
@@ -147,13 +182,16 @@ class BaseCall(ABC):
             self._permit._outer.runner = None
 
     def _begin(self, permit: BasePermit) -> None:
-        """Begins an attempt."""
+        """Begins an attempt, which :meth:`start` must report before it is sent."""
         self._permit = permit
-        report_start(permit)
         if permit._outer is not None:
             # The path is left out, because it may have a secret.
             permit._outer.function = f"a {self._request.method} request whose response is open"
             permit._outer.enter()
+
+    def start(self) -> None:
+        """Reports that the request is sent now. From then on, its slot can't be given back."""
+        report_start(self._permit)
 
     def end_hold(self) -> None:
         """Frees the places, because the body has ended, has failed or is closed."""
@@ -201,12 +239,28 @@ class BaseCall(ABC):
         if permit is not None:
             permit._end_early()
 
-    def _acquire_options(self, grace: float = 0) -> dict[str, Any]:
+    def _asking(self, grace: float = 0, **options: Any) -> partial[PendingAcquire]:
         """The first ``grace`` seconds do not count towards ``max_wait``."""
-        options: dict[str, Any] = {} if self._estimate is None else asdict(self._estimate)
+        if self._estimate is not None:
+            options |= asdict(self._estimate)
         if self._options.max_wait is not None:
-            options["max_wait"] = min(self._options.max_wait + grace, _check.MAX_WAIT_SECONDS)
-        return options
+            longest = min(self._options.max_wait + grace, _check.MAX_WAIT_SECONDS)
+            options.setdefault("max_wait", longest)
+        return partial(PendingAcquire.of, self.connection, niceness=None, **options)
+
+    @contextmanager
+    def _replacing(self, former: BaseCall) -> Iterator[dict[str, Any]]:
+        """Surrounds the wait for a slot in place of an unused one, and yields its options. If the
+        wait ends without a slot, the caller must ask again.
+        """
+        with suppress(DeadlineExceeded, BoundReached), ExitStack() as unused:
+            if former._permit is not None:
+                unused.callback(former._permit._end_unused())
+            options: dict[str, Any] = {"on_asked": unused.close}
+            if self._options.max_wait is not None:
+                # The former slot still counts, so the node would refuse the request at once.
+                options |= {"max_wait": None, "timeout": _REFUND_SECONDS}
+            yield options
 
     def _pause_for(self, status: int, headers: Mapping[str, str], body: bytes) -> dict[str, Any]:
         """The arguments of ``penalize`` for a response; empty if it pauses nothing."""
@@ -260,8 +314,20 @@ class Call(BaseCall):
         self.pause: Pause | None = None
         """The pause that the refusal of the latest attempt has caused."""
 
+    def take_slot(self, queued_at: int | None, former: BaseCall | None) -> None:
+        """Waits for the slot of the first attempt.
+
+        :param queued_at: when an earlier wait began, whose rank this one has.
+        :param former: a call whose unused slot is given back.
+        """
+        if former is not None:
+            with self._replacing(former) as options:
+                self._begin(self._acquire(queued_at=queued_at, **options))
+        if self._permit is None:
+            self._begin(self._acquire(queued_at=queued_at))
+
     def wait(self, delay: float = 0, passed: float = 0) -> None:
-        """Waits for the slot of an attempt, which must start immediately.
+        """Waits for the slot of a retry, which must start immediately.
 
         :param delay: the seconds that a retry would sleep first. :attr:`pause` must last as long.
         :param passed: how many of these seconds are over.
@@ -269,15 +335,16 @@ class Call(BaseCall):
         self._end_unanswered()
         self.pause = None
         self._begin(self._acquire_after(delay, passed))
+        self.start()
 
     def sit_out(self, delay: float) -> None:
         """Spends a delay in the queue as :meth:`wait` does, but keeps no slot."""
         self._acquire_after(delay, 0).give_back()
 
-    def _acquire(self, grace: float) -> Permit:
+    def _acquire(self, **options: Any) -> Permit:
         while True:
             with self._learning_limits():
-                return self._client.acquire(self.connection, **self._acquire_options(grace))
+                return self._client._acquire_permit(self.connection, self._asking(**options))
 
     def _acquire_after(self, delay: float, passed: float) -> Permit:
         """Returns a permit that was granted after the delay."""
@@ -338,16 +405,25 @@ class AsyncCall(BaseCall):
         self._guard = CancelOnLoss(self._lease)
         return self._guard
 
+    async def take_slot(self, queued_at: int | None, former: BaseCall | None) -> None:
+        """Same as :meth:`Call.take_slot`."""
+        if former is not None:
+            with self._replacing(former) as options:
+                self._begin(await self._acquire(queued_at=queued_at, **options))
+        if self._permit is None:
+            self._begin(await self._acquire(queued_at=queued_at))
+
     async def wait(self) -> None:
         """Same as :meth:`Call.wait`."""
         self._end_unanswered()
         self._begin(await self._acquire())
+        self.start()
         self._guard.follow(self._lease)
 
-    async def _acquire(self) -> AsyncPermit:
+    async def _acquire(self, **options: Any) -> AsyncPermit:
         while True:
             with self._learning_limits():
-                return await self._client.acquire(self.connection, **self._acquire_options())
+                return await self._client._acquire_permit(self.connection, self._asking(**options))
 
     async def pause_if_refused(self, status: int, headers: Mapping[str, str], body: bytes) -> None:
         """Same as :meth:`Call.pause_if_refused`."""

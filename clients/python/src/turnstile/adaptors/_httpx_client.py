@@ -5,19 +5,24 @@ Promises: the library sends the request with the settings that the client had at
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any, Generic, TypeVar
 
 from ..throttling import AsyncThrottling, BlockingThrottling
 from ._call import DEFAULT_MAX_PAUSE, Options
-from ._gate import AsyncGate, ConnectionOf, Gate, is_keeping_slots, keeping_slots
+from ._gate import AsyncGate, ConnectionOf, Gate, keeping_slots
 from ._httpx_sending import AsyncThrottled, Throttled, outgoing
 from ._request_copy import copy_of, is_unchanged
+from ._settings import KeepsSettings, keeping_settings
 from ._tokens import Accounting
 
 Request = TypeVar("Request")
 
+_READ_AFTER_WAIT = ("event_hooks", "cookies", "timeout", "follow_redirects", "max_redirects")
 
-class _BaseClient:
+
+class _BaseClient(KeepsSettings):
     _library: Any
 
     @property
@@ -25,20 +30,21 @@ class _BaseClient:
         """The library's client, or a subclass of it."""
         return super()
 
-    def _prepare_to_wait(self, options: dict[str, Any], wait: object) -> bool:
-        """Completes the options of ``send``, and puts ``wait`` before the hooks, which also run for
-        each redirect and challenge. Returns whether the request has an ``auth``.
-        """
+    @contextmanager
+    def _calling(self, options: dict[str, Any], wait: object) -> Iterator[None]:
+        """Surrounds ``send``, and completes its options."""
         http: Any = self
+        default = self._library.USE_CLIENT_DEFAULT
         # By the end of the wait, the program may have set another customer's credential.
-        for name in ("auth", "follow_redirects"):
-            default = self._library.USE_CLIENT_DEFAULT
-            if options.get(name, default) is default:
-                options[name] = getattr(http, name)
-        hooks = http.event_hooks["request"]
-        if hooks and hooks[0] != wait:
-            http.event_hooks["request"] = [wait, *(hook for hook in hooks if hook != wait)]
-        return options["auth"] is not None or bool(hooks)
+        if options.get("auth", default) is default:
+            options["auth"] = http.auth
+        with keeping_slots(), keeping_settings(self, _READ_AFTER_WAIT) as settings:
+            hooks = settings["event_hooks"]
+            # Each redirect and challenge waits before the hooks. If these outlast its slot, it
+            # waits again before the library starts the clock of `elapsed`.
+            waiting = [wait, *hooks["request"], wait] if hooks["request"] else [wait]
+            settings["_event_hooks"] = {**hooks, "request": waiting}
+            yield
 
 
 class Client(_BaseClient, Generic[Request]):
@@ -70,17 +76,14 @@ class Client(_BaseClient, Generic[Request]):
 
     def send(self, request: Request, **options: Any) -> Any:
         """Waits for a slot, and lets the library send the request."""
-        with keeping_slots():
-            if not self._prepare_to_wait(options, self._wait_for_slot):
-                return self._next_class.send(request, **options)
+        with self._calling(options, self._wait_for_slot):
             copied = copy_of(request)
             self._wait_for_slot(copied)
             sent = request if is_unchanged(request, copied) else copied
             return _answering(request, sent, self._next_class.send(sent, **options))
 
     def _wait_for_slot(self, request: Any) -> None:
-        # The program may have passed the hooks on to another client.
-        if is_keeping_slots() and (connection := self._gate.connection_for(request)):
+        if connection := self._gate.connection_for(request):
             self._gate.enter_early(connection, outgoing(self._library, request))
 
     def _transport_for_url(self, url: Any) -> Any:
@@ -107,16 +110,14 @@ class AsyncClient(_BaseClient, Generic[Request]):
 
     async def send(self, request: Request, **options: Any) -> Any:
         """Waits for a slot, and lets the library send the request."""
-        with keeping_slots():
-            if not self._prepare_to_wait(options, self._wait_for_slot):
-                return await self._next_class.send(request, **options)
+        with self._calling(options, self._wait_for_slot):
             copied = copy_of(request)
             await self._wait_for_slot(copied)
             sent = request if is_unchanged(request, copied) else copied
             return _answering(request, sent, await self._next_class.send(sent, **options))
 
     async def _wait_for_slot(self, request: Any) -> None:
-        if is_keeping_slots() and (connection := self._gate.connection_for(request)):
+        if connection := self._gate.connection_for(request):
             await self._gate.enter_early(connection, outgoing(self._library, request))
 
     def _transport_for_url(self, url: Any) -> Any:

@@ -81,14 +81,14 @@ class _Routed:
 def install(library: Any) -> None:
     """Makes the clients of a library pass their proxy settings to their throttling transports.
 
-    Raises ``ImportError`` for a version of the library whose proxies would bypass the limit.
+    Raises ``ImportError`` for a version of the library whose private parts it does not know.
     """
     if not _is_known(library):
         name = library.__name__
         raise ImportError(
-            f"{name} has version {library.__version__}, whose proxies would bypass the limit, "
-            f"because the adaptor does not know its private parts: install an earlier {name}, or "
-            "upgrade turnstile-client from Turnstile's repository",
+            f"{name} has version {library.__version__}, whose private parts the adaptor does not "
+            "know, so a request could bypass the limit or get the hooks of another: install an "
+            f"earlier {name}, or upgrade turnstile-client from Turnstile's repository",
             name=name,
         )
 
@@ -104,7 +104,7 @@ def install(library: Any) -> None:
 
 
 def _is_known(library: Any) -> bool:
-    """Whether clients choose and mark their proxies as :func:`_routed` expects. Sends nothing."""
+    """Whether clients keep their proxies and hooks where the adaptors expect. Sends nothing."""
     url = library.URL("http://platform.invalid/")
     kinds = {library.Client: library.HTTPTransport, library.AsyncClient: library.AsyncHTTPTransport}
     try:
@@ -115,6 +115,8 @@ def _is_known(library: Any) -> bool:
             mounts = [mount for key, mount in http._mounts.items() if key.matches(url)]
             found = [*mounts, http._transport, http._transport_for_url(url)]
             if found != [proxy] * 3 or not _is_proxy(proxy):
+                return False
+            if http._event_hooks is not http.event_hooks:
                 return False
         return callable(library._utils.get_environment_proxies)
     except (AttributeError, TypeError):

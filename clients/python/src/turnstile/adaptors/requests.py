@@ -9,10 +9,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from contextlib import suppress
-from contextvars import ContextVar
+from contextlib import contextmanager, nullcontext, suppress
 from copy import copy
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any, SupportsIndex, cast
 
 from requests import PreparedRequest, Request, RequestException, Response, Session
 from requests.adapters import BaseAdapter, HTTPAdapter
@@ -20,14 +19,18 @@ from requests.adapters import BaseAdapter, HTTPAdapter
 from ..throttling import BlockingThrottling
 from ._call import DEFAULT_MAX_PAUSE, Options
 from ._gate import ConnectionOf, Gate, keeping_slots
+from ._request_copy import copy_of
 from ._requests_sending import outgoing, send_throttled
+from ._settings import KeepsSettings, keeping_settings, kept_settings
 from ._tokens import Accounting
 
-_at_call: ContextVar[tuple[Session, Session] | None] = ContextVar("turnstile_session", default=None)
-"""The session whose ``request`` runs, and a copy with its settings from before the wait."""
+_READ_AFTER_WAIT = (
+    *("hooks", "cookies", "adapters", "proxies"),
+    *("verify", "cert", "stream", "trust_env", "max_redirects"),
+)
 
 
-class ThrottlingSession(Session):
+class ThrottlingSession(KeepsSettings, Session):
     """A ``requests.Session`` whose requests first wait until their connection has room.
 
     ``connection_of`` is the connection, or a function that returns that of a request, or ``None``
@@ -68,43 +71,56 @@ class ThrottlingSession(Session):
             """Waits for a slot, and lets the library send the request."""
             return self._request_in_slot(method, url, args, options)
 
+        def send(self, request: PreparedRequest, **options: Any) -> Response:
+            """Waits for a slot before the library starts the clock of ``elapsed``."""
+            with nullcontext() if kept_settings(self) else self._calling():
+                return self._send_in_slot(request, _with_own_tables(options))
+
     def prepare_request(self, request: Request) -> PreparedRequest:
         """Within ``request``, it waits after it has read all arguments, and before ``auth``."""
         auth = self.auth if request.auth is None else request.auth
-        if callable(auth) and self._settings_at_call() is not self:
+        if callable(auth) and kept_settings(self):
             request = copy(request)
             request.auth = self._after_wait(auth)
         return super().prepare_request(request)
 
-    def merge_environment_settings(self, *args: Any, **options: Any) -> Any:
-        """Uses the settings from before the wait, after which they may be another customer's."""
-        merge = super(ThrottlingSession, self._settings_at_call()).merge_environment_settings
-        return merge(*args, **options)
+    def mount(self, prefix: Any, adapter: BaseAdapter) -> None:
+        """Mounts an adapter. From an ``auth`` or a hook, too, it takes effect at once."""
+        for settings in kept_settings(self):
+            settings.pop("adapters", None)
+        super().mount(prefix, adapter)
 
     def get_adapter(self, url: str) -> BaseAdapter:
         """The adapter that is mounted for a URL, behind the limit."""
         return cast("BaseAdapter", _Throttled(self._gate, super().get_adapter(url)))
 
+    @contextmanager
+    def _calling(self) -> Iterator[None]:
+        with keeping_slots(), keeping_settings(self, _READ_AFTER_WAIT):
+            yield
+
     def _request_in_slot(
         self, method: str, url: str, args: tuple[Any, ...], options: dict[str, Any]
     ) -> Response:
-        settings = object.__new__(type(self))
-        vars(settings).update(vars(self), proxies=copy(self.proxies))
-        options = {name: copy(it) if type(it) is dict else it for name, it in options.items()}
-        token = _at_call.set((self, settings))
-        try:
-            with keeping_slots():
-                send = super().request
-                # A class such as `OAuth2Session` adds its token before it prepares the request.
-                if getattr(send, "__func__", None) is not Session.request:
-                    self._wait_for_draft(method, url, options)
-                return send(method, url, *args, **options)
-        finally:
-            _at_call.reset(token)
+        options = _with_own_tables(options)
+        with self._calling():
+            send = super().request
+            # A class such as `OAuth2Session` adds its token before it prepares the request.
+            if getattr(send, "__func__", None) is not Session.request:
+                self._wait_for_draft(method, url, options)
+            return send(method, url, *args, **options)
 
-    def _settings_at_call(self) -> Any:
-        at_call = _at_call.get()
-        return at_call[1] if at_call is not None and at_call[0] is self else self
+    def _send_in_slot(self, request: Any, options: dict[str, Any]) -> Response:
+        sent = request
+        # The library refuses any other argument.
+        if isinstance(request, PreparedRequest):
+            copied = copy_of(request)
+            self._wait_for_slot(copied)
+            sent = request if vars(request) == vars(copied) else copied
+        response = super().send(sent, **options)
+        if sent is not request and response.request is sent:
+            response.request = request
+        return response
 
     def _after_wait(self, auth: Callable[[PreparedRequest], Any]) -> Any:
         def wait_and_authenticate(request: PreparedRequest) -> Any:
@@ -162,25 +178,50 @@ class ThrottlingAdapter(HTTPAdapter):
 
 
 class _Throttled:
-    """An adapter behind a gate. It has the attributes of that adapter."""
+    """An adapter behind a gate. It passes for that adapter, whose attributes and class it has."""
 
+    __slots__ = ("_adapter", "_gate")
     _gate: Gate
     _adapter: BaseAdapter
 
     def __init__(self, gate: Gate, adapter: BaseAdapter) -> None:
-        vars(self).update(_gate=gate, _adapter=adapter)
+        # A program may mount the result of `get_adapter`, whose requests would take two slots.
+        mounted = adapter._adapter if isinstance(adapter, _Throttled) else adapter
+        object.__setattr__(self, "_gate", gate)
+        object.__setattr__(self, "_adapter", mounted)
+
+    @property  # type: ignore[misc]
+    def __class__(self) -> Any:
+        return self._adapter.__class__
 
     def __getattr__(self, name: str) -> Any:
-        return getattr(object.__getattribute__(self, "_adapter"), name)
+        return getattr(self._adapter, name)
 
     def __setattr__(self, name: str, value: object) -> None:
         setattr(self._adapter, name, value)
+
+    def __delattr__(self, name: str) -> None:
+        delattr(self._adapter, name)
+
+    def __eq__(self, other: object) -> bool:
+        return other == self._adapter
+
+    def __hash__(self) -> int:
+        return hash(self._adapter)
+
+    def __reduce_ex__(self, protocol: SupportsIndex) -> Any:
+        return _Throttled, (self._gate, self._adapter)
 
     def send(self, request: PreparedRequest, *args: Any, **options: Any) -> Response:
         response = send_throttled(self._gate, self._adapter, _send, request, args, options)
         # The answer to a challenge is sent through it.
         response.connection = cast("HTTPAdapter", self)
         return response
+
+
+def _with_own_tables(options: dict[str, Any]) -> dict[str, Any]:
+    """The program may reuse its dictionaries while the request waits."""
+    return {name: copy(it) if type(it) is dict else it for name, it in options.items()}
 
 
 def _send(adapter: BaseAdapter, *args: Any, **options: Any) -> Response:
