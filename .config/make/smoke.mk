@@ -13,7 +13,7 @@ smoke-python: $(SMOKE) $(TEMPORAL)
 		$(patsubst %,--ignore tests/test_%.py,celery_backlog celery_example healing temporal_backlog) \
 		-k "(not test_package.py or generated_code or development_node) and \
 			(not test_temporal.py or grace or priority_key_1 or default_niceness or is_deferred)"
-	cd clients/python && $(PYTEST) -n 2 $(patsubst %,tests/same_result/test_%.py,adaptors $(SMOKE_PROGRAMS))
+	cd clients/python && $(PYTEST) -n 2 $(patsubst %,tests/same_result/test_%.py,adaptors settings sdk_recipe $(SMOKE_PROGRAMS))
 
 .PHONY: smoke-typescript
 smoke-typescript: test-clients-binary typescript-tests-build $(TEMPORAL)

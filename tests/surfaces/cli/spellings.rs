@@ -13,7 +13,7 @@ const LISTEN: &str = "--listen=127.0.0.1:0";
 fn a_limit_and_a_connection_have_several_spellings() {
     let node = RunningNode::in_memory();
     for (limit, seconds) in [("100/s", 1), ("100/min", 60), ("100/1h30m", 5_400), ("100/60S", 60)] {
-        node.succeed(&format!("limits set slack/acme --limit {limit}"));
+        node.succeed(&format!("limits set slack/acme --limit {limit} --replace-all"));
         for key in ["slack/acme", "--platform=slack/acme", "--connection=slack/acme"] {
             let set = &node.json(&["limits", "get", "--json", key])["rateLimits"][0];
             let read = (set["requestCount"].as_u64(), set["windowSeconds"].as_f64());
