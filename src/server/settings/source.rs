@@ -33,30 +33,33 @@ const TEST_PREFIX: &str = "TURNSTILE_TEST_";
 const MIN_SIMILARITY: f64 = 0.75;
 /// A longer name resembles no known one, and would take long to compare.
 const MAX_MISSPELT_BYTES: usize = 64;
+const HARD_SPACE: &str = "the line has a non-breaking space, as text from a web page can: type a \
+                          plain space in its place";
 
 /// The value that one source has for a setting.
 pub(super) type Given = (SettingSource, Value);
+
+/// Whether a space that is not ASCII explains the error that follows `before`.
+fn is_at_hard_space(text: &str, before: &str) -> bool {
+    let is_hard = |space: char| space.is_whitespace() && !space.is_ascii();
+    let line_start = before.rfind('\n').map_or(0, |end| end + 1);
+    let line = text.get(line_start..).unwrap_or_default();
+    // Strings and comments may have such spaces.
+    let code = line.split(['\n', '"', '\'', '#']).next().unwrap_or_default();
+    let at_error = text.get(before.len()..).unwrap_or_default();
+    code.contains(is_hard) || at_error.starts_with(is_hard)
+}
 
 impl Reader {
     pub(super) fn add_file(&mut self, path: &Path, text: &str) {
         let table = text.parse::<toml::Table>().map_err(|error| {
             let before = text.get(..error.span().map_or(0, |span| span.start)).unwrap_or(text);
-            let line_start = before.rfind('\n').map_or(0, |end| end + 1);
-            let line = text.get(line_start..).and_then(|rest| rest.lines().next());
-            // Strings and comments may have such spaces.
-            let code =
-                line.and_then(|line| line.split(['"', '\'', '#']).next()).unwrap_or_default();
-            let is_hard = |space: char| space.is_whitespace() && !space.is_ascii();
-            let at_error = text.get(before.len()..).unwrap_or_default();
-            let has_hard_space = code.contains(is_hard) || at_error.starts_with(is_hard);
             self.problems.push(SettingsProblem::NotToml {
                 path: path.to_owned(),
                 line: before.split('\n').count(),
                 column: before.rsplit('\n').next().map_or(0, str::len) + 1,
-                reason: if has_hard_space {
-                    "the line has a non-breaking space, as text from a web page can: type a plain \
-                     space in its place"
-                        .to_owned()
+                reason: if is_at_hard_space(text, before) {
+                    HARD_SPACE.to_owned()
                 } else {
                     error.message().replace('\n', ", ")
                 },

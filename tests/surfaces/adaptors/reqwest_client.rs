@@ -181,7 +181,8 @@ async fn each_redirect_takes_a_slot() {
     let node = Node::start(NodeConfig::in_memory()).await.unwrap();
     let platform = Platform::start().await;
     let other = Platform::start().await;
-    let client = client(&node, connection("redirects", 4, HOUR), |it| following(impatient(it)));
+    let options = |middleware| following(impatient(middleware));
+    let client = client(&node, connection("redirects", 4, HOUR), options);
     let url = format!("{}/307//location=/303//location={}/200/end", platform.url, other.url);
     let post = || client.post(&url).header("authorization", "key").body("data").send();
     assert_eq!(post().await.unwrap().text().await.unwrap(), "end");

@@ -65,8 +65,9 @@ fn percent(text: &str) -> Option<u32> {
 /// # Errors
 /// The invalid part, and the rule that it violates.
 pub fn limit(text: &str) -> Result<RateLimit, String> {
-    let has_window = |entry: &&str| entry.contains('/') || entry.contains(" per ");
-    let entries: Vec<&str> = text.split([',', ';']).map(str::trim).filter(has_window).collect();
+    let is_limit =
+        |entry: &&str| ["/", " per ", ":concurrent"].iter().any(|mark| entry.contains(mark));
+    let entries: Vec<&str> = text.split([',', ';']).map(str::trim).filter(is_limit).collect();
     if let [first, second, ..] = entries[..] {
         let [first, second] = [first, second].map(Redacted::new);
         return Err(format!(
@@ -81,9 +82,9 @@ pub fn limit(text: &str) -> Result<RateLimit, String> {
         None => return Err(FORMS.to_owned()),
     };
     let count = count.replace('_', "").parse().map_err(|_| {
-        let whole = window.and_then(|window| with_whole_count(count, window));
-        let remedy =
-            whole.map_or_else(|| ", such as 10000".to_owned(), |it| format!(": write {it}"));
+        let remedy = window
+            .and_then(|window| with_whole_count(count, window))
+            .map_or_else(|| ", such as 10000".to_owned(), |rate| format!(": write {rate}"));
         format!(
             "the count is {:?}: it must be a whole number from 1 to {}{remedy}",
             Redacted::new(count),
@@ -130,7 +131,8 @@ fn with_whole_count(count: &str, window: &str) -> Option<String> {
         return None;
     }
     let Ok(Window::Rolling(window)) = parse_window(window) else { return None };
-    let scale = 10_u32.checked_pow(fraction.len().try_into().ok()?).filter(|it| *it <= 10_000)?;
+    let scale =
+        10_u32.checked_pow(fraction.len().try_into().ok()?).filter(|scale| *scale <= 10_000)?;
     let scaled = u64::from(format!("{whole}{fraction}").parse::<u32>().ok()?);
     let is_whole = |times: &u32| (scaled * u64::from(*times)).is_multiple_of(scale.into());
     let times = (1..=scale).find(is_whole).filter(|_| scaled > 0)?;
@@ -422,6 +424,7 @@ mod tests {
                 "10/second;1000/hour",
                 "it has several limits: give each by itself, \"10/second\" and \"1000/hour\"",
             ),
+            ("10/s;5:concurrent", "it has several limits"),
             ("4294967296/60s", "the count is \"4294967296\""),
             ("0/60s", "request count is 0: must be at least 1"),
             ("3/", "the window is \"\": it must be a number of seconds"),
