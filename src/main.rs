@@ -1,19 +1,12 @@
-//! The `turnstile` binary. The module `cli` does the work.
+//! The `turnstile` binary: the commands of `turnstile-cli`, and with the feature `cli` the lab's.
 
-mod cli;
 #[cfg(test)]
 #[path = "../tests/support/generated.rs"]
 mod generated;
+#[cfg(test)]
+mod reference;
 
 use std::process::ExitCode;
-
-#[cfg(test)]
-use turnstile_core::Algorithm;
-use turnstile_core::{
-    Connection, Niceness, Permit, RateLimit, Scope, Throttler, admin, client, clock, config,
-    consensus, discovery, engine, node, security, spelling, telemetry, wire,
-};
-use turnstile_server::{api, export, gateway, serving, settings};
 
 /// jemalloc returns freed memory to the system. The default allocator and mimalloc keep it after
 /// 100,000 connections were in use.
@@ -21,6 +14,34 @@ use turnstile_server::{api, export, gateway, serving, settings};
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
+fn command_line() -> clap::Command {
+    let definition = turnstile_cli::definition();
+    #[cfg(feature = "cli")]
+    let definition = turnstile_lab::with_subcommands(definition);
+    turnstile_cli::help::grouped(definition)
+}
+
 fn main() -> ExitCode {
-    cli::run()
+    let arguments = turnstile_cli::parse(command_line());
+    #[cfg(feature = "cli")]
+    if let Some(code) = turnstile_lab::run(&arguments) {
+        return code;
+    }
+    turnstile_cli::run(&arguments, command_line)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_definitions_of_the_flags_are_consistent() {
+        command_line().debug_assert();
+    }
+
+    #[test]
+    fn internal_subcommands_are_hidden_from_the_help() {
+        let help = command_line().render_help().to_string();
+        assert!(help.contains("demo") && !help.contains("platform "));
+    }
 }

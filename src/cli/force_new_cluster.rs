@@ -125,7 +125,7 @@ pub(crate) async fn run(args: ForceNewClusterArgs) -> Result<ExitCode, ForceNewC
     logs::start(settings.process.log, settings.process.log_format)
         .map_err(|source| ForceNewClusterError::Log { source })?;
     for warning in &loaded.warnings {
-        tracing::warn!("{warning}");
+        tracing::warn!(target: crate::LOG_TARGET, "{warning}");
     }
     let Storage::Disk(directory) = settings.node.storage else {
         return Err(ForceNewClusterError::InMemory);

@@ -40,7 +40,7 @@ const OTHERS: &str = "Other";
 const NAME_WIDTH: usize = 19;
 
 /// Adds a help page with a heading for each group of subcommands.
-pub(super) fn grouped(command: Command) -> Command {
+pub fn grouped(command: Command) -> Command {
     let mut page = "{about}\n\n{usage-heading} {usage}\n".to_owned();
     for (heading, subcommands) in groups(&command) {
         // Writing to a string does not fail.
@@ -57,7 +57,7 @@ pub(super) fn grouped(command: Command) -> Command {
 }
 
 /// The subcommands that are not hidden, under their headings.
-pub(super) fn groups(command: &Command) -> Vec<(&'static str, Vec<&Command>)> {
+pub fn groups(command: &Command) -> Vec<(&'static str, Vec<&Command>)> {
     let shown = || command.get_subcommands().filter(|subcommand| !subcommand.is_hide_set());
     let named = |name: &&str| shown().find(|subcommand| subcommand.get_name() == *name);
     let groups = GROUPS.map(|(heading, names)| (heading, names.iter().filter_map(named).collect()));

@@ -4,13 +4,13 @@ use console::Style;
 
 /// Colours text, if colours are wanted.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Palette {
+pub struct Palette {
     colours: bool,
 }
 
 /// The meaning of a text, which determines its colour.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Ink {
+pub enum Ink {
     Strong,
     Faint,
     Good,
@@ -19,21 +19,21 @@ pub(crate) enum Ink {
 }
 
 impl Palette {
-    pub(crate) const PLAIN: Self = Self { colours: false };
+    pub const PLAIN: Self = Self { colours: false };
 
     /// Colours on a terminal, unless `NO_COLOR` is set (no-color.org). `CLICOLOR_FORCE` colours
     /// everything (bixense.com/clicolors).
-    pub(crate) fn for_stdout() -> Self {
+    pub fn for_stdout() -> Self {
         Self { colours: console::colors_enabled() }
     }
 
     /// Like [`Self::for_stdout`], for standard error.
-    pub(crate) fn for_stderr() -> Self {
+    pub fn for_stderr() -> Self {
         Self { colours: console::colors_enabled_stderr() }
     }
 
     /// The text in its colour. Pad it before: escape sequences count as characters.
-    pub(crate) fn paint(self, ink: Ink, text: &str) -> String {
+    pub fn paint(self, ink: Ink, text: &str) -> String {
         let style = Style::new().force_styling(self.colours);
         let style = match ink {
             Ink::Strong => style.bold(),

@@ -10,16 +10,16 @@ const LEAVE: &str = "\x1b[?7h\x1b[?25h\x1b[?1049l";
 
 /// The alternate screen. Dropping it returns to the normal screen.
 #[derive(Debug)]
-pub(crate) struct Screen(());
+pub struct Screen(());
 
 impl Screen {
-    pub(crate) fn enter() -> Self {
+    pub fn enter() -> Self {
         write(ENTER);
         Self(())
     }
 
     /// Replaces the page. Lines below the end of the terminal are left out.
-    pub(crate) fn draw(&self, page: &str) {
+    pub fn draw(&self, page: &str) {
         write(&in_place(page, height()));
     }
 }
@@ -36,7 +36,7 @@ fn height() -> usize {
 }
 
 /// The number of columns of the terminal, or `usize::MAX` if standard output is none.
-pub(crate) fn width() -> usize {
+pub fn width() -> usize {
     Term::stdout().size_checked().map_or(usize::MAX, |(_, columns)| columns.into())
 }
 

@@ -8,7 +8,7 @@ use crate::settings::{FILE_VARIABLE, Overrides, Syntax};
 use crate::spelling::path;
 
 /// Explains the sources of the settings at the end of `--help`.
-pub(crate) const SOURCES: &str = "\
+pub const SOURCES: &str = "\
 Each setting can be a flag (--shards 4), an environment variable (TURNSTILE_SHARDS=4) or a key of
 the settings file (shards = 4). A flag overrides the environment, which overrides the file.
 `turnstile config show` prints each value with its source.";

@@ -13,7 +13,7 @@ const MAX_LINE_BYTES: u64 = 256;
 
 /// Signals that were received since [`Signals::listen`].
 #[derive(Debug)]
-pub(crate) struct Signals {
+pub struct Signals {
     input: Option<oneshot::Receiver<()>>,
     parent_stops: Arc<Notify>,
     #[cfg(unix)]
@@ -28,7 +28,7 @@ impl Signals {
     /// # Errors
     /// If the system rejects the registration.
     #[cfg(unix)]
-    pub(crate) fn listen() -> io::Result<Self> {
+    pub fn listen() -> io::Result<Self> {
         use tokio::signal::unix::{SignalKind, signal};
         Ok(Self {
             input: None,
@@ -43,7 +43,7 @@ impl Signals {
     /// # Errors
     /// Never on this system.
     #[cfg(not(unix))]
-    pub(crate) fn listen() -> io::Result<Self> {
+    pub fn listen() -> io::Result<Self> {
         Ok(Self { input: None, parent_stops: Arc::default() })
     }
 
@@ -52,7 +52,7 @@ impl Signals {
     ///
     /// # Errors
     /// If the thread that reads standard input cannot be started.
-    pub(crate) fn with_stdin(self) -> io::Result<Self> {
+    pub fn with_stdin(self) -> io::Result<Self> {
         let (sender, ended) = oneshot::channel();
         let parent_stops = self.parent_stops();
         // A separate thread that is never joined. A blocking read cannot be interrupted, and on the
@@ -65,13 +65,13 @@ impl Signals {
     }
 
     /// Is notified when the parent process announces on standard input that it has begun to stop.
-    pub(crate) fn parent_stops(&self) -> Arc<Notify> {
+    pub fn parent_stops(&self) -> Arc<Notify> {
         Arc::clone(&self.parent_stops)
     }
 
     /// Returns at the first signal. Cancel-safe.
     #[cfg(unix)]
-    pub(crate) async fn shutdown_requested(&mut self) {
+    pub async fn shutdown_requested(&mut self) {
         let Self { input, interrupt, terminate, .. } = self;
         // Cancel-safe: all arms only receive.
         tokio::select! {
@@ -83,7 +83,7 @@ impl Signals {
 
     /// Returns the next signal, for a process that forwards it. Cancel-safe.
     #[cfg(unix)]
-    pub(crate) async fn next_signal(&mut self) -> rustix::process::Signal {
+    pub async fn next_signal(&mut self) -> rustix::process::Signal {
         let Self { interrupt, terminate, .. } = self;
         // Cancel-safe: both arms only receive.
         tokio::select! {
@@ -94,7 +94,7 @@ impl Signals {
 
     /// Returns at the first signal. Cancel-safe.
     #[cfg(not(unix))]
-    pub(crate) async fn shutdown_requested(&mut self) {
+    pub async fn shutdown_requested(&mut self) {
         tokio::select! {
             Ok(()) = tokio::signal::ctrl_c() => {}
             () = ended(&mut self.input) => {}

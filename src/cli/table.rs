@@ -6,7 +6,7 @@ use comfy_table::{CellAlignment, Table, presets};
 const GAP: u16 = 2;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Row<const COLUMNS: usize> {
+pub enum Row<const COLUMNS: usize> {
     /// One cell for each column.
     Full([String; COLUMNS]),
     /// Cells for the first columns, and a text that spans the others.
@@ -15,7 +15,7 @@ pub(crate) enum Row<const COLUMNS: usize> {
 
 /// Formats a table with two spaces between columns. The columns from `numbers` on are
 /// right-aligned.
-pub(crate) fn table<const COLUMNS: usize>(
+pub fn table<const COLUMNS: usize>(
     head: [&str; COLUMNS],
     numbers: usize,
     rows: &[Row<COLUMNS>],
@@ -38,7 +38,7 @@ pub(crate) fn table<const COLUMNS: usize>(
 }
 
 /// Like [`table`], for lines that have no heading or a varying number of columns.
-pub(crate) fn columns(lines: impl IntoIterator<Item = Vec<String>>, numbers: usize) -> String {
+pub fn columns(lines: impl IntoIterator<Item = Vec<String>>, numbers: usize) -> String {
     layout(lines, numbers).trim_fmt() + "\n"
 }
 

@@ -4,4 +4,4 @@
 //!
 //! Must not: use wall-clock time.
 
-pub(crate) use crate::clock::{Stopwatch, sleep, timeout};
+pub use crate::clock::{Stopwatch, sleep, timeout};

@@ -1,7 +1,7 @@
 //! `turnstile token`: makes a token for a caller, and its line of the access file.
 
+use crate::admin::{self, CommandError};
 use crate::api::{Role, hex_digest};
-use crate::cli::admin::{self, CommandError};
 
 /// Flags of `turnstile token`.
 #[derive(Debug, clap::Args)]

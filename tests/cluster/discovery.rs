@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use turnstile_core::discovery::{DiscoveredPeers, Discovery, DiscoveryError, PeerSource};
 
-use crate::name_server::{AAAA, NameServer, Record, address_records, service_record};
+use crate::name_server::{NameServer, Record, address_records, service_record};
 use crate::support::check_time;
 
 fn source(text: &str) -> PeerSource {
@@ -33,7 +33,7 @@ fn error(text: &str, reason: &str) -> DiscoveryError {
 
 #[tokio::test]
 async fn a_name_resolves_to_all_its_ipv4_and_ipv6_addresses() {
-    let server = NameServer::start();
+    let server = NameServer::start(60).unwrap();
     server.set_records(
         "workers.example",
         address_records(&["10.0.0.1", "10.0.0.2", "fd00::1", "fd00::2"]),
@@ -52,7 +52,7 @@ async fn a_name_resolves_to_all_its_ipv4_and_ipv6_addresses() {
 
 #[tokio::test]
 async fn a_service_resolves_to_all_its_targets_with_their_ports() {
-    let server = NameServer::start();
+    let server = NameServer::start(60).unwrap();
     server.set_records(
         "_turnstile._tcp.example",
         [
@@ -71,7 +71,7 @@ async fn a_service_resolves_to_all_its_targets_with_their_ports() {
 
 #[tokio::test]
 async fn a_missing_name_is_reported_and_other_sources_are_still_used() {
-    let server = NameServer::start();
+    let server = NameServer::start(60).unwrap();
     server.set_records("workers.example", address_records(&["10.0.0.1"]));
     server.set_records(
         "services.example",
@@ -102,7 +102,7 @@ async fn a_missing_name_is_reported_and_other_sources_are_still_used() {
 
 #[tokio::test]
 async fn a_silent_name_server_delays_discovery_by_at_most_four_seconds() {
-    let server = NameServer::start();
+    let server = NameServer::start(60).unwrap();
     server.set_records("workers.example", address_records(&["10.0.0.1"]));
     server.set_records(
         "services.example",
@@ -131,10 +131,10 @@ async fn a_silent_name_server_delays_discovery_by_at_most_four_seconds() {
 
 #[tokio::test]
 async fn ipv4_addresses_are_found_without_a_reply_about_ipv6() {
-    let server = NameServer::start();
+    let server = NameServer::start(60).unwrap();
     server.set_records(
         "workers.example",
-        address_records(&["10.0.0.1"]).into_iter().chain([Record::NoReply(AAAA)]),
+        address_records(&["10.0.0.1"]).into_iter().chain([Record::SilentForIpv6]),
     );
     let found = discover(&server, &["dns:workers.example:1"]).await;
     assert_eq!(
@@ -145,7 +145,7 @@ async fn ipv4_addresses_are_found_without_a_reply_about_ipv6() {
 
 #[tokio::test]
 async fn discovery_ignores_the_time_to_live_of_records() {
-    let server = NameServer::start();
+    let server = NameServer::start(60).unwrap();
     let discovery = discovery(&server, &["dns:workers.example:1"]);
     assert_eq!(
         discovery.discover().await.errors,
@@ -159,7 +159,7 @@ async fn discovery_ignores_the_time_to_live_of_records() {
 
 #[tokio::test]
 async fn too_many_addresses_are_reduced_to_the_same_selection_each_time() {
-    let server = NameServer::start();
+    let server = NameServer::start(60).unwrap();
     let names: Vec<String> = (0..20).map(|index| format!("node-{index}.example")).collect();
     for (third, name) in (0..).zip(&names) {
         server.set_records(

@@ -144,7 +144,7 @@ async fn only_the_majority_of_a_partition_forms_a_cluster() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_that_know_only_a_dns_name_find_each_other() {
     let home = temporary_directory();
-    let server = NameServer::start();
+    let server = NameServer::start(60).unwrap();
     let port = free_addresses(1)[0].port();
     let hosts = ["127.0.0.1", "127.0.0.2", "127.0.0.3", "127.0.0.4"];
     let addresses: Vec<SocketAddr> =

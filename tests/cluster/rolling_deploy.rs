@@ -56,7 +56,7 @@ impl Deployment {
         let ports: Vec<u16> = free_addresses(2).iter().map(|address| address.port()).collect();
         Self {
             home: home.to_owned(),
-            names: NameServer::with_ttl(1),
+            names: NameServer::start(1).unwrap(),
             peer_port: ports[0],
             public_port: ports[1],
             platform: start_platform("acme", LIMIT, WINDOW),

@@ -31,6 +31,7 @@ fn a_client_does_not_depend_on_the_crates_of_a_node() {
     for (features, absent) in [
         ("client,tower,reqwest-middleware", "openraft ractor axum clap hickory_resolver bincode"),
         ("server", "clap_complete indicatif tikv_jemallocator hdrhistogram"),
+        ("commands", "turnstile_lab indicatif hdrhistogram"),
         ("cli", "schemars"),
     ] {
         let dependencies = dependencies("turnstile", features);

@@ -121,7 +121,8 @@ fn every_module_of_the_engine_is_in_a_layer() {
 
 #[test]
 fn no_event_has_the_name_of_an_inner_crate_as_its_target() {
-    for file in OUTER_CRATES.map(in_repository).iter().flat_map(|folder| rust_files(folder)) {
+    let folders = OUTER_CRATES.into_iter().chain(["src/cli"]);
+    for file in folders.flat_map(|folder| rust_files(&in_repository(folder))) {
         let code = code_of(&file);
         let mut calls = code
             .split("tracing::")

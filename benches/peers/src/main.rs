@@ -19,7 +19,7 @@ mod chart;
 mod limiter;
 mod load;
 mod options;
-#[path = "../../../src/cli/lab/demo/ports.rs"]
+#[path = "../../../src/lab/ports.rs"]
 mod ports;
 mod report;
 mod row;

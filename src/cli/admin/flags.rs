@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use super::{CommandError, NodesArgs, ScopedKeyArgs};
-use crate::client::MAX_PAUSE;
 use crate::engine::model::grant::RequestId;
 use crate::engine::model::invalid::InvalidInput;
 use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::rate::{Limits, RateLimit};
 use crate::spelling::{self, duration as span};
 use crate::wire::throttle::MAX_WAIT;
+use turnstile_core::client::MAX_PAUSE;
 
 /// The flags of a command about one connection or scope.
 #[derive(Debug, clap::Args)]
@@ -25,7 +25,7 @@ pub(crate) struct ConnectionArgs {
 
 /// The flag for the limits of a connection.
 #[derive(Debug, Clone, clap::Args)]
-pub(crate) struct LimitsArgs {
+pub struct LimitsArgs {
     /// Limit as COUNT/WINDOW, such as 3/60s; repeat it to add more limits
     ///
     /// Optionally with what it counts and how, such as 90000/1m:tokens:token_bucket.
@@ -53,7 +53,7 @@ impl LimitsArgs {
     ///
     /// # Errors
     /// [`CommandError::InvalidFlags`] if there are too many.
-    pub(crate) fn limits(&self) -> Result<Limits, CommandError> {
+    pub fn limits(&self) -> Result<Limits, CommandError> {
         let limits = Limits::new(self.limits.concat());
         limits
             .map_err(|invalid| CommandError::InvalidFlags { reason: format!("--limit: {invalid}") })

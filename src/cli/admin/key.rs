@@ -25,7 +25,7 @@ struct Given {
 
 /// The arguments that identify a connection.
 #[derive(Debug, Clone)]
-pub(crate) struct KeyArgs(ConnectionKey);
+pub struct KeyArgs(ConnectionKey);
 
 /// The arguments that identify a connection, or one of its scopes.
 #[derive(Debug, Clone, Args)]
@@ -58,7 +58,7 @@ impl KeyArgs {
         self.0
     }
 
-    pub(crate) fn message(self) -> v1::ConnectionKey {
+    pub fn message(self) -> v1::ConnectionKey {
         crate::wire::fields::to_key(&self.0)
     }
 }

@@ -14,23 +14,26 @@ use std::time::Duration;
 use serde::Serialize;
 use tonic::Code;
 
-use crate::cli::local::LocalError;
+use crate::local::LocalError;
 use crate::wire::fields::BadField;
 
+pub use self::flags::LimitsArgs;
 pub(crate) use self::flags::{
-    ConnectionArgs, LimitList, LimitsArgs, limit_list, max_wait, pause_duration, platform,
-    request_id, timeout,
+    ConnectionArgs, LimitList, limit_list, max_wait, pause_duration, platform, request_id, timeout,
 };
-pub(crate) use self::key::{KeyArgs, PatternArgs, ScopedKeyArgs, warn_of_pattern};
+pub use self::key::KeyArgs;
+pub(crate) use self::key::{PatternArgs, ScopedKeyArgs, warn_of_pattern};
 pub(crate) use self::nodes::{
-    CredentialsArgs, DEFAULT_NODE, NODES_VARIABLE, NodeResult, Nodes, NodesArgs, REPLY_TIMEOUT,
-    address, call_all, call_first_available, call_one, can_try_next_node, refusal,
+    CredentialsArgs, DEFAULT_NODE, NODES_VARIABLE, REPLY_TIMEOUT, call_all, call_one,
+    can_try_next_node, refusal,
 };
-pub(crate) use crate::spelling::{limit as parse_limit, printable};
+pub use self::nodes::{NodeResult, Nodes, NodesArgs, address, call_first_available};
+pub(crate) use crate::spelling::limit as parse_limit;
+pub use crate::spelling::printable;
 
 /// The error of a command that calls nodes.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum CommandError {
+pub enum CommandError {
     #[error(
         "{NODES_VARIABLE} has {entry:?}; each must be a host and a port, such as {DEFAULT_NODE}, \
          separated by commas"
@@ -70,7 +73,7 @@ pub(crate) enum CommandError {
 
 impl CommandError {
     /// Whether the command itself is invalid.
-    pub(crate) const fn is_usage_error(&self) -> bool {
+    pub const fn is_usage_error(&self) -> bool {
         matches!(
             self,
             Self::InvalidVariable { .. }
@@ -119,7 +122,7 @@ pub(crate) fn seconds(span: Duration) -> String {
 ///
 /// # Errors
 /// [`CommandError::Write`] if the object has no JSON form.
-pub(crate) fn json_line(object: &impl Serialize) -> Result<String, CommandError> {
+pub fn json_line(object: &impl Serialize) -> Result<String, CommandError> {
     let line = serde_json::to_string(object);
     line.map(|line| line + "\n").map_err(|error| CommandError::Write { source: error.into() })
 }
@@ -130,7 +133,7 @@ pub(crate) fn warn(warning: &str) {
 }
 
 /// Writes complete output to standard output.
-pub(crate) fn write(answer: &str) -> Result<(), CommandError> {
+pub fn write(answer: &str) -> Result<(), CommandError> {
     let mut stdout = io::stdout().lock();
     stdout
         .write_all(answer.as_bytes())

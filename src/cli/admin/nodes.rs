@@ -10,13 +10,13 @@ use futures_util::future::join_all;
 use tonic::Status;
 
 use super::{CommandError, root_cause, status_message};
-use crate::cli::local::{self, LocalArgs};
-use crate::cli::time::timeout;
-use crate::client::{Credentials, NodeChannel, Target};
 use crate::discovery::host_and_port;
+use crate::local::{self, LocalArgs};
 use crate::security::PeerTls;
 use crate::spelling::{FileBound, Redacted, list, path, split_scheme, variable};
+use crate::time::timeout;
 use crate::wire::v1::admin_service_client::AdminServiceClient;
+use turnstile_core::client::{Credentials, NodeChannel, Target};
 
 pub(crate) use crate::settings::{DEFAULT_NODE, NODES_VARIABLE};
 
@@ -34,7 +34,7 @@ const LOCAL: &str = "local";
 
 /// The flags that select the nodes to call, and identify the command to them.
 #[derive(Debug, Clone, clap::Args)]
-pub(crate) struct NodesArgs {
+pub struct NodesArgs {
     /// Public address of a node, with https:// if it uses TLS, or "local" for that of `turnstile
     /// local`; repeat it or separate several by commas [env: TURNSTILE_NODES] [default:
     /// 127.0.0.1:7878]
@@ -67,7 +67,7 @@ pub(crate) struct CredentialsArgs {
 
 /// The nodes to call, and how the command identifies itself to them.
 #[derive(Debug, Clone)]
-pub(crate) struct Nodes {
+pub struct Nodes {
     addresses: Vec<String>,
     credentials: Credentials,
 }
@@ -111,7 +111,7 @@ impl NodesArgs {
     ///
     /// # Errors
     /// If a flag or a variable is invalid.
-    pub(crate) fn resolve(self) -> Result<Nodes, CommandError> {
+    pub fn resolve(self) -> Result<Nodes, CommandError> {
         let given = if self.nodes.is_empty() {
             nodes_variable(variable(NODES_VARIABLE))?
         } else {
@@ -168,11 +168,11 @@ impl CredentialsArgs {
 
 impl Nodes {
     /// Nodes that this command has started itself.
-    pub(crate) fn own(addresses: Vec<String>) -> Self {
+    pub fn own(addresses: Vec<String>) -> Self {
         Self { addresses, credentials: Credentials::default() }
     }
 
-    pub(crate) fn addresses(&self) -> &[String] {
+    pub fn addresses(&self) -> &[String] {
         &self.addresses
     }
 
@@ -186,7 +186,7 @@ impl Nodes {
         Self { addresses, credentials: self.credentials.clone() }
     }
 
-    pub(crate) const fn credentials(&self) -> &Credentials {
+    pub const fn credentials(&self) -> &Credentials {
         &self.credentials
     }
 
@@ -216,7 +216,7 @@ fn node(text: &str) -> Result<String, String> {
 }
 
 /// Parses the address of a flag.
-pub(crate) fn address(text: &str) -> Result<String, String> {
+pub fn address(text: &str) -> Result<String, String> {
     let rule = || format!("it must be a host and a port, such as {DEFAULT_NODE}");
     let parts = split_scheme(text).filter(|(_, address)| host_and_port(address).is_some());
     let (is_tls, address) = parts.ok_or_else(rule)?;
@@ -224,7 +224,7 @@ pub(crate) fn address(text: &str) -> Result<String, String> {
 }
 
 /// The reply of one node, or the reason why there is none.
-pub(crate) type NodeResult<T> = Result<T, String>;
+pub type NodeResult<T> = Result<T, String>;
 
 /// Calls all nodes at once. The replies are in the order of the addresses.
 pub(crate) async fn call_all<T, F>(
@@ -263,7 +263,7 @@ where
 ///
 /// # Errors
 /// [`CommandError::Refused`] or [`CommandError::AllNodesFailed`].
-pub(crate) async fn call_first_available<Q: Clone, T, F>(
+pub async fn call_first_available<Q: Clone, T, F>(
     nodes: &Nodes,
     request: Q,
     call: impl Fn(NodeChannel, Q) -> F,

@@ -14,12 +14,12 @@ use std::time::Duration;
 use serde::Serializer as _;
 
 use self::input::{amount, capacity, gap, period};
-use crate::cli::palette::Palette;
 use crate::engine::accounting::limiter::{ScheduleError, ScheduledCall, grant_times};
 use crate::engine::base::time::Timestamp;
 use crate::engine::model::algorithm::Algorithm;
 use crate::engine::model::invalid::InvalidInput;
 use crate::engine::model::rate::RateLimit;
+use crate::palette::Palette;
 
 const MAX_CALLS: i64 = 1_000_000;
 

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use super::{Row, seconds};
-use crate::cli::palette::{Ink, Palette};
-use crate::cli::table::columns;
 use crate::engine::accounting::limiter::ScheduledCall;
 use crate::engine::base::time::Timestamp;
+use crate::palette::{Ink, Palette};
+use crate::table::columns;
 
 /// The width of a timeline in characters.
 const CELLS: u64 = 60;

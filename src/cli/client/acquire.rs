@@ -5,8 +5,8 @@ use std::process::ExitCode;
 use super::flags::{SlotArgs, WaitArgs};
 use super::grant::{json_line, page};
 use super::request::SlotOutcome;
-use crate::cli::admin::{self, CommandError};
-use crate::cli::shutdown::Signals;
+use crate::admin::{self, CommandError};
+use crate::shutdown::Signals;
 
 /// Flags of `turnstile acquire`.
 #[derive(Debug, clap::Args)]

@@ -15,8 +15,8 @@ use rustix::process::{Pid, Signal, getpgrp, kill_process, kill_process_group};
 use tokio::process::Command;
 
 use super::watchdog::Watchdog;
-use crate::cli::shutdown::Signals;
 use crate::clock;
+use crate::shutdown::Signals;
 
 /// The exit codes of shells for commands that do not exist, and for commands that cannot be run.
 const NOT_FOUND: u8 = 127;

@@ -16,11 +16,11 @@ use super::child::{self, Child, SpawnError};
 use super::flags::{SlotArgs, WaitArgs};
 use super::grant::{json_line, not_now};
 use super::request::{SlotOutcome, SlotRequest};
-use crate::cli::admin::{CommandError, printable};
-use crate::cli::shutdown::Signals;
-use crate::client::{AcquireError, Hold, OneShot, Permit};
+use crate::admin::{CommandError, printable};
 use crate::clock;
 use crate::engine::model::grant::CallReport;
+use crate::shutdown::Signals;
+use turnstile_core::client::{AcquireError, Hold, OneShot, Permit};
 
 /// The exit code if there was no slot in time: EX_TEMPFAIL of sysexits.h.
 const TEMPORARY_FAILURE: u8 = 75;

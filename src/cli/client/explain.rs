@@ -1,9 +1,8 @@
 //! `turnstile explain`: shows the position and the estimated wait of a waiting request.
 
-use crate::cli::admin::{
+use crate::admin::{
     self, CommandError, KeyArgs, NodesArgs, call_first_available, printable, request_id, seconds,
 };
-use crate::client::describe_blocker;
 use crate::engine::model::rate::RateLimit;
 use crate::engine::scheduling::throttle::{
     Blocker, Cause, CauseDetails, CauseKind, Explained, Explanation,
@@ -13,6 +12,7 @@ use crate::wire::json::JsonExplanation;
 use crate::wire::throttle::parse_explain_response;
 use crate::wire::v1;
 use crate::wire::v1::throttle_service_client::ThrottleServiceClient;
+use turnstile_core::client::describe_blocker;
 
 /// Flags of `turnstile explain`.
 #[derive(Debug, clap::Args)]

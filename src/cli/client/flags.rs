@@ -4,9 +4,7 @@ use std::time::Duration;
 
 use super::request::SlotRequest;
 use super::scopes::ScopingArgs;
-use crate::cli::admin::{
-    CommandError, KeyArgs, LimitsArgs, NodesArgs, max_wait, request_id, timeout,
-};
+use crate::admin::{CommandError, KeyArgs, LimitsArgs, NodesArgs, max_wait, request_id, timeout};
 use crate::engine::model::cost::TokenEstimate;
 use crate::engine::model::grant::{Attempt, RequestId};
 use crate::engine::model::invalid::InvalidInput;
@@ -123,7 +121,7 @@ impl SlotArgs {
             attempt: Attempt::new(rand::random()),
         };
         for warning in warnings::of_limits(&request.terms.limits) {
-            crate::cli::admin::warn(&warning);
+            crate::admin::warn(&warning);
         }
         let bounds = WaitBounds { timeout, max_wait, defer_after };
         Ok(SlotRequest { nodes: self.nodes.resolve()?, request, given_id: self.request_id, bounds })

@@ -1,10 +1,10 @@
 //! Formats the outcome of a request for a slot.
 
 use super::request::SlotOutcome;
-use crate::cli::admin::{self, CommandError, seconds};
-use crate::client::describe_blocker;
+use crate::admin::{self, CommandError, seconds};
 use crate::serving::{Throttled, not_now_json};
 use crate::wire::json::JsonGrant;
+use turnstile_core::client::describe_blocker;
 
 /// The outcome as one line of JSON: what `POST /v1/acquire` responds.
 ///

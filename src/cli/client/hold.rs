@@ -4,12 +4,12 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use tonic::Status;
 
-use crate::cli::admin::{self, CommandError, NodesArgs, call_first_available, seconds};
-use crate::client::{InvalidInput, PermitRef};
+use crate::admin::{self, CommandError, NodesArgs, call_first_available, seconds};
 use crate::serving::Problem;
 use crate::wire::fields::parse_required_duration;
 use crate::wire::v1;
 use crate::wire::v1::throttle_service_client::ThrottleServiceClient;
+use turnstile_core::client::{InvalidInput, PermitRef};
 
 /// Flags of `turnstile renew` and `turnstile done`.
 #[derive(Debug, clap::Args)]

@@ -23,4 +23,4 @@ pub(crate) use self::acquire::{AcquireArgs, TryArgs, acquire, try_acquire};
 pub(crate) use self::exec::{ExecArgs, ExecError, run as exec};
 pub(crate) use self::explain::{ExplainArgs, run as explain};
 pub(crate) use self::hold::{HoldArgs, done, renew};
-pub(crate) use self::scopes::ScopingArgs;
+pub use self::scopes::ScopingArgs;

@@ -6,16 +6,16 @@ use std::time::Duration;
 
 use tonic::{Code, Status};
 
+use crate::admin::{self, CommandError, Nodes, printable};
 use crate::api::acquire_problem;
-use crate::cli::admin::{self, CommandError, Nodes, printable};
-use crate::cli::operate::outages;
-use crate::client::{AcquireError, OneShot, OneShotError, Permit};
 use crate::engine::model::grant::CallReport;
 use crate::engine::scheduling::acquire_request::{AcquireRequest, WaitBounds};
+use crate::operate::outages;
 use crate::serving::Throttled;
 use crate::wire::fields::{BadField, to_duration};
 use crate::wire::throttle::start_allowance;
 use crate::wire::v1;
+use turnstile_core::client::{AcquireError, OneShot, OneShotError, Permit};
 
 /// A request for a slot.
 #[derive(Debug)]

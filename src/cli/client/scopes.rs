@@ -2,7 +2,7 @@
 
 use std::num::NonZeroU32;
 
-use crate::cli::admin::{CommandError, parse_limit, warn};
+use crate::admin::{CommandError, parse_limit, warn};
 use crate::engine::model::scope::{Scope, Scoping, Tenant};
 use crate::engine::model::warnings;
 
@@ -11,7 +11,7 @@ const NO_LIMITS: &str = "=none";
 
 /// The flags for scopes and fair turns.
 #[derive(Debug, Clone, clap::Args)]
-pub(crate) struct ScopingArgs {
+pub struct ScopingArgs {
     /// Scope that the request also counts against, such as site/acme=100/1s; up to 4, in any order
     ///
     /// Several limits are separated by commas, such as issue/X-1=20/2s,100/30s.
@@ -40,7 +40,7 @@ impl ScopingArgs {
     ///
     /// # Errors
     /// [`CommandError::InvalidFlags`] if the flags are invalid together.
-    pub(crate) fn into_scoping(self) -> Result<Option<Scoping>, CommandError> {
+    pub fn into_scoping(self) -> Result<Option<Scoping>, CommandError> {
         let mut scopes = self.scopes;
         for warning in warnings::of_limits(scopes.iter().flat_map(Scope::limits)) {
             warn(&warning);

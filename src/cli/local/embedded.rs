@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use turnstile_server::assembly::directories::Directories;
 
 use super::record::{HeldRecord, read_if_held};
-use crate::cli::node::Ready;
+use crate::node::Ready;
 
 const PREFIX: &str = "embedded-";
 

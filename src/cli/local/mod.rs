@@ -62,7 +62,7 @@ pub(crate) struct LocalArgs {
 
 /// The reason why there is no node for the programs of this user.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum LocalError {
+pub enum LocalError {
     #[error("cannot use {}", path.display())]
     File {
         path: PathBuf,

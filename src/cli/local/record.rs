@@ -18,8 +18,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use super::{ANSWER_TIMEOUT, LocalError};
-use crate::cli::node::Ready;
 use crate::clock::{self, Clock};
+use crate::node::Ready;
 
 /// How long a node may take to end. Its open calls have 5 s.
 pub(super) const END_TIMEOUT: Duration = Duration::from_secs(15);

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use turnstile_server::assembly::directories::{Directories, is_private};
 
 use super::{ANSWER_TIMEOUT, LocalError};
-use crate::cli::node::Ready;
+use crate::node::Ready;
 
 /// The paths at which the socket of one node, or a link to it, may be.
 #[derive(Debug)]

@@ -16,7 +16,7 @@ pub(super) fn raise_limit() {
     if current != maximum
         && let Err(error) = set(maximum).or_else(set_less)
     {
-        tracing::warn!(%error, ?current, ?maximum, "cannot raise the limit of open files");
+        tracing::warn!(target: crate::LOG_TARGET, %error, ?current, ?maximum, "cannot raise the limit of open files");
     }
 }
 

@@ -11,7 +11,7 @@ use tracing_subscriber::fmt::format::{DefaultFields, FormatFields, Writer};
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::{SubscriberInitExt as _, TryInitError};
 
-use crate::cli::secrets::hide_in_json;
+use crate::secrets::hide_in_json;
 use crate::settings::{LogFilter, LogFormat};
 use crate::spelling::{printable, safe_message};
 
@@ -56,7 +56,7 @@ impl Write for JsonLines {
 ///
 /// # Errors
 /// If this process already has a log.
-pub(in crate::cli) fn start(filter: LogFilter, format: LogFormat) -> Result<(), TryInitError> {
+pub(crate) fn start(filter: LogFilter, format: LogFormat) -> Result<(), TryInitError> {
     let filter = Targets::new().with_targets(filter.modules).with_default(filter.others);
     let lines = tracing_subscriber::fmt::layer().with_writer(io::stderr);
     let lines = match format {
@@ -72,7 +72,9 @@ pub(in crate::cli) fn start(filter: LogFilter, format: LogFormat) -> Result<(), 
     tracing_subscriber::registry().with(lines.with_filter(filter)).try_init()?;
     if format == LogFormat::Json {
         // A consumer of JSON lines cannot parse the default panic message.
-        std::panic::set_hook(Box::new(|panic| tracing::error!(%panic, "a thread panicked")));
+        std::panic::set_hook(Box::new(
+            |panic| tracing::error!(target: crate::LOG_TARGET, %panic, "a thread panicked"),
+        ));
     }
     Ok(())
 }

@@ -32,8 +32,8 @@ use self::traces::{Traces, TracesError};
 use super::local::EmbeddedRecord;
 use super::setting_flags::{self, SettingsArgs};
 use super::shutdown;
-use crate::node::StopReason;
 use crate::settings::{self, SettingsProblem};
+use turnstile_core::node::StopReason;
 
 /// Flags of `turnstile node`.
 #[derive(Debug, clap::Args)]
@@ -131,13 +131,13 @@ pub(crate) enum NodeError {
 
 /// The line that announces where the node serves.
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Ready {
-    pub(crate) node: String,
-    pub(crate) listening: SocketAddr,
-    pub(crate) pid: u32,
+pub struct Ready {
+    pub node: String,
+    pub listening: SocketAddr,
+    pub pid: u32,
     /// Whether clients need `https://`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) tls: bool,
+    pub tls: bool,
 }
 
 impl Ready {
@@ -249,7 +249,7 @@ async fn start_and_serve(
 fn print_address(listening: SocketAddr, tls: bool) {
     let line = serde_json::json!({ "listening": listening, "pid": std::process::id(), "tls": tls });
     if let Err(error) = writeln!(io::stdout(), "{line}") {
-        tracing::warn!(%error, "cannot write the address to standard output");
+        tracing::warn!(target: crate::LOG_TARGET, %error, "cannot write the address to standard output");
     }
 }
 

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use turnstile_server::assembly::{Server, ServerError, Settings};
 
-use crate::cli::shutdown::Signals;
 use crate::clock::{self, Clock};
-use crate::node::{StartError, StorageError};
+use crate::shutdown::Signals;
+use turnstile_core::node::{StartError, StorageError};
 
 /// An ordinary hand-over takes less. A real conflict is reported this much later.
 const HANDOVER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -26,7 +26,7 @@ pub(super) async fn start_after_previous(
     loop {
         match Server::start_unless(settings.clone(), signals.shutdown_requested()).await {
             Err(error) if is_in_use(&error) && clock.now() < gives_up_at => {
-                tracing::debug!(%error, "waiting for the previous node to end");
+                tracing::debug!(target: crate::LOG_TARGET, %error, "waiting for the previous node to end");
             }
             started => return started,
         }

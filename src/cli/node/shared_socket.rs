@@ -13,9 +13,9 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::net::UnixListener;
 use tokio::sync::watch;
 
-use crate::admin::Admin;
-use crate::cli::local::HeldRecord;
 use crate::clock;
+use crate::local::HeldRecord;
+use turnstile_core::admin::Admin;
 
 /// The pause after a connection could not be accepted.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
@@ -85,12 +85,12 @@ impl SharedSocket {
         if let Some((_, path)) = &self.socket
             && let Err(error) = remove_if_present(path)
         {
-            tracing::warn!(%error, path = %path.display(), "cannot remove the socket");
+            tracing::warn!(target: crate::LOG_TARGET, %error, path = %path.display(), "cannot remove the socket");
         }
         if let Some(Err(error)) = self.record.as_ref().map(HeldRecord::clear) {
-            tracing::warn!(%error, "cannot clear the record of this node");
+            tracing::warn!(target: crate::LOG_TARGET, %error, "cannot clear the record of this node");
         }
-        tracing::info!(idle = ?self.idle_timeout, "no program uses this node any more");
+        tracing::info!(target: crate::LOG_TARGET, idle = ?self.idle_timeout, "no program uses this node any more");
     }
 
     async fn serve(&self) -> ! {
@@ -100,7 +100,7 @@ impl SharedSocket {
                 // The line fits into the buffer of the socket. The program may be gone.
                 Ok((mut program, _)) => drop(program.write_all(self.line.as_bytes()).await),
                 Err(error) => {
-                    tracing::warn!(%error, "could not accept a program");
+                    tracing::warn!(target: crate::LOG_TARGET, %error, "could not accept a program");
                     clock::sleep(ACCEPT_PAUSE).await;
                 }
             }

@@ -3,14 +3,14 @@
 use std::io::{self, IsTerminal as _};
 use std::time::Duration;
 
-use crate::cli::admin::{
+use crate::admin::{
     self, CommandError, LimitList, Nodes, NodesArgs, call_first_available, limit_list, printable,
 };
-use crate::cli::screen::Screen;
-use crate::cli::shutdown::Signals;
-use crate::cli::table::{Row, table};
-use crate::cli::time;
+use crate::screen::Screen;
+use crate::shutdown::Signals;
 use crate::spelling;
+use crate::table::{Row, table};
+use crate::time;
 use crate::wire::fields::{parse_limits, to_limit};
 use crate::wire::v1;
 use crate::wire::v1::SharingPolicy;

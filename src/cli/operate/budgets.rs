@@ -1,7 +1,7 @@
 //! Limits that follow their platform, as operators read them: with the count that is in force, and
 //! with what is known of their budget.
 
-use crate::cli::admin::seconds;
+use crate::admin::seconds;
 use crate::engine::accounting::limiter::BudgetReport;
 use crate::engine::model::rate::RateLimit;
 use crate::engine::model::scope::ScopeName;

@@ -9,10 +9,9 @@ use std::time::Duration;
 use super::budgets::Fill;
 use super::limits::list_of;
 use super::overview::describe_node;
-use crate::cli::admin::{
+use crate::admin::{
     self, CommandError, ConnectionArgs, Nodes, NodesArgs, call_first_available, printable, seconds,
 };
-use crate::cli::table::{Row, table};
 use crate::engine::accounting::limiter::Share;
 use crate::engine::model::grant::NodeId;
 use crate::engine::model::key::ConnectionKey;
@@ -22,6 +21,7 @@ use crate::engine::scheduling::shard::ClientShares;
 use crate::engine::scheduling::shard::{
     ConnectionReport, PauseStatus, ScopeReport, ScopesReport, WaiterReport,
 };
+use crate::table::{Row, table};
 use crate::wire::admin::{
     DEFAULT_TOP, MAX_TOP, parse_connection_report, parse_node_ids, parse_policy,
 };

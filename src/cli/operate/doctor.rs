@@ -4,11 +4,11 @@ use std::process::ExitCode;
 
 use serde_json::{Value, json};
 
-use crate::cli::admin::{self, CommandError, Nodes, NodesArgs, call_first_available, printable};
-use crate::cli::local::running_nodes;
-use crate::cli::node::Ready;
-use crate::cli::palette::{Ink, Palette};
+use crate::admin::{self, CommandError, Nodes, NodesArgs, call_first_available, printable};
 use crate::engine::model::spelling::shell_word;
+use crate::local::running_nodes;
+use crate::node::Ready;
+use crate::palette::{Ink, Palette};
 use crate::wire::v1::recovery_service_client::RecoveryServiceClient;
 use crate::wire::v1::{DiagnoseRequest, DiagnoseResponse, DiagnosisCheck, Finding};
 

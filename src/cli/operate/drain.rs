@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::cli::admin::{
+use crate::admin::{
     self, CommandError, CredentialsArgs, DEFAULT_NODE, REPLY_TIMEOUT, address, call_one,
 };
 use crate::wire::fields::to_duration;

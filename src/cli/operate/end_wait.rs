@@ -1,6 +1,6 @@
 //! `turnstile end-wait`.
 
-use crate::cli::admin::{self, CommandError, NodesArgs, call_first_available};
+use crate::admin::{self, CommandError, NodesArgs, call_first_available};
 use crate::wire::v1;
 use crate::wire::v1::admin_service_client::AdminServiceClient;
 

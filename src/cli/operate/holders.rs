@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use super::overview::describe_node;
 use super::waiters::cell;
-use crate::cli::admin::{printable, seconds};
-use crate::cli::table::{Row, table};
+use crate::admin::{printable, seconds};
 use crate::engine::model::rate::RateLimit;
 use crate::engine::scheduling::shard::ConnectionReport;
+use crate::table::{Row, table};
 use crate::wire::v1;
 
 const HEAD: [&str; 6] = ["held for", "lease left", "scope", "label", "request", "node"];

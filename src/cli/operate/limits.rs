@@ -5,15 +5,15 @@ use std::borrow::Borrow;
 use serde_json::json;
 
 use super::named;
-use crate::cli::admin::{
+use crate::admin::{
     self, CommandError, ConnectionArgs, LimitsArgs, Nodes, NodesArgs, PatternArgs,
     call_first_available, platform, printable,
 };
-use crate::cli::table::{Row, table};
 use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::pattern::LimitPattern;
 use crate::engine::model::policy::Policy;
 use crate::engine::model::rate::{Limits, RateLimit};
+use crate::table::{Row, table};
 use crate::wire::admin::{parse_policy, to_pattern, to_policy};
 use crate::wire::fields::{parse_limit, to_key};
 use crate::wire::json::{JsonPolicies, JsonPolicy, JsonPolicySet};

@@ -38,7 +38,8 @@ pub(crate) use self::doctor::{DoctorArgs, run as doctor};
 pub(crate) use self::drain::{DrainArgs, run as drain};
 pub(crate) use self::end_wait::{EndWaitArgs, run as end_wait};
 pub(crate) use self::limits::{LimitsCommand, run as limits};
-pub(crate) use self::owner::{owners, run as owner};
+pub use self::owner::owners;
+pub(crate) use self::owner::run as owner;
 pub(crate) use self::partition::{FaultCommand, run as fault};
 pub(crate) use self::pause::{PauseArgs, pause, resume};
 pub(crate) use self::reset::{ResetArgs, reset};
@@ -57,6 +58,6 @@ fn named(key: &ConnectionKey, mut result: Value) -> Value {
 }
 
 /// Gets the status of all nodes.
-pub(crate) async fn statuses(nodes: &Nodes) -> Vec<NodeResult<v1::GetStatusResponse>> {
+pub async fn statuses(nodes: &Nodes) -> Vec<NodeResult<v1::GetStatusResponse>> {
     call_all(nodes, async |mut client| client.get_status(v1::GetStatusRequest {}).await).await
 }

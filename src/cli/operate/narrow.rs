@@ -3,9 +3,9 @@
 use console::{measure_text_width, truncate_str};
 
 use super::budgets::Fill;
-use crate::admin::ConnectionReport;
-use crate::cli::admin::{printable, seconds};
-use crate::cli::table::{Row, table};
+use crate::admin::{printable, seconds};
+use crate::table::{Row, table};
+use turnstile_core::admin::ConnectionReport;
 
 const HEAD: [&str; 4] = ["connection", "fullest limit", "waiting", "longest wait"];
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use serde::{Serialize, Serializer};
 
-use crate::cli::admin::{NodeResult, printable};
+use crate::admin::{NodeResult, printable};
 use crate::engine::cluster::membership::PRESENT_WITHIN;
 use crate::wire::v1::{ExitCause, GetStatusResponse, NodeExit, Peer};
 

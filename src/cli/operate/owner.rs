@@ -3,14 +3,12 @@
 use serde_json::json;
 
 use super::overview::name_of;
-use crate::cli::admin::{
-    self, CommandError, ConnectionArgs, NodeResult, Nodes, call_all, printable,
-};
+use crate::admin::{self, CommandError, ConnectionArgs, NodeResult, Nodes, call_all, printable};
 use crate::wire::fields::to_key;
 use crate::wire::v1;
 
 /// Gets the owner of a connection from each node. The replies are in the order of the addresses.
-pub(crate) async fn owners(
+pub async fn owners(
     nodes: &Nodes,
     key: v1::ConnectionKey,
 ) -> Vec<NodeResult<v1::GetOwnerResponse>> {

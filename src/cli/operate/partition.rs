@@ -1,6 +1,6 @@
 //! `turnstile fault partition`: disconnects nodes from each other, for tests.
 
-use crate::cli::admin::{CommandError, NodesArgs, call_all};
+use crate::admin::{CommandError, NodesArgs, call_all};
 use crate::engine::model::grant::NodeId;
 use crate::wire::v1;
 

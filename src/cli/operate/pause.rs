@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::connections::fetch_one;
 use super::named;
-use crate::cli::admin::{
+use crate::admin::{
     self, CommandError, ConnectionArgs, Nodes, call_first_available, pause_duration as pause_span,
     printable, seconds, warn_of_pattern,
 };

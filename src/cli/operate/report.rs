@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::overview::{Cluster, Overview};
-use crate::cli::admin::NodeResult;
+use crate::admin::NodeResult;
 use crate::wire::json::JsonStatus;
 use crate::wire::v1::GetStatusResponse;
 

@@ -4,12 +4,12 @@ use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use serde_json::json;
 
 use super::named;
-use crate::cli::admin::{
+use crate::admin::{
     self, CommandError, ConnectionArgs, Nodes, call_first_available, printable, warn_of_pattern,
 };
-use crate::cli::state::fetch_page;
 use crate::engine::model::key::ConnectionKey;
 use crate::engine::model::pattern::LimitPattern;
+use crate::state::fetch_page;
 use crate::wire::fields::{parse_scoped_key, to_key};
 use crate::wire::v1;
 use crate::wire::v1::admin_service_client::AdminServiceClient;

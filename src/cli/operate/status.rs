@@ -8,11 +8,11 @@ use futures_util::future::join_all;
 
 use super::overview::{Cluster, Overview, since_quorum};
 use super::report::JsonOverview;
-use crate::cli::admin::{
+use crate::admin::{
     self, CommandError, NODES_VARIABLE, NodeResult, Nodes, NodesArgs, REPLY_TIMEOUT, printable,
 };
-use crate::cli::table::{Row, table};
-use crate::cli::time::timeout;
+use crate::table::{Row, table};
+use crate::time::timeout;
 use crate::wire::v1::recovery_service_client::RecoveryServiceClient;
 use crate::wire::v1::{GetOutageRequest, GetStatusResponse};
 

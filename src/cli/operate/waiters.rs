@@ -1,12 +1,12 @@
 //! `turnstile waiters`: lists the requests that wait for a connection, why each one waits, and when
 //! it will probably start.
 
-use crate::cli::admin::{
+use crate::admin::{
     self, CommandError, KeyArgs, Nodes, NodesArgs, call_first_available, printable, seconds,
 };
-use crate::cli::table::{Row, table};
 use crate::engine::model::key::ConnectionKey;
 use crate::engine::scheduling::shard::{QueueReport, WaiterReport};
+use crate::table::{Row, table};
 use crate::wire::fields::to_key;
 use crate::wire::json::JsonWaiters;
 use crate::wire::v1;

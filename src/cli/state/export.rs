@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{StateError, fetch_page};
-use crate::cli::admin::{self, CommandError, NodesArgs, json_line, printable};
+use crate::admin::{self, CommandError, NodesArgs, json_line, printable};
 use crate::export::line::{End, Header, Line};
 use crate::gateway::check_keys;
 use crate::settings::wall_clock;

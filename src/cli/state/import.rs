@@ -9,7 +9,7 @@ use serde_json::json;
 use tonic::Code;
 
 use super::{StateError, fetch_page};
-use crate::cli::admin::{self, CommandError, Nodes, NodesArgs, call_first_available, json_line};
+use crate::admin::{self, CommandError, Nodes, NodesArgs, call_first_available, json_line};
 use crate::engine::accounting::ledger::{MAX_POLICIES, MAX_RESOURCES, MAX_UPSTREAMS};
 use crate::export::input::{MAX_FILE_BYTES, too_large};
 use crate::export::reader::{self, Export, Parts, PlacedSetting, ReadError};

@@ -6,7 +6,7 @@ use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 
 use super::route;
-use crate::cli::admin::{LimitList, limit_list};
+use crate::admin::{LimitList, limit_list};
 use crate::gateway::{Declared, Field, FieldMut, Shape};
 use crate::settings::upstream_fields::{UpstreamFields, bytes, entries};
 use crate::spelling::{duration, switch};

@@ -204,7 +204,7 @@ fn by_name(names: &NameServer, address: SocketAddr) -> NodeConfig {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_handles_of_a_node_in_memory_stay_valid_when_it_heals() {
-    let names = NameServer::with_ttl(1);
+    let names = NameServer::start(1).unwrap();
     let port = free_addresses(1)[0].port();
     let ip = |number| Ipv4Addr::new(127, 0, 4, number);
     let list = |numbers: [u8; 3]| {

@@ -123,7 +123,7 @@ pub(crate) struct Fleet {
     pub(crate) pods: Vec<Pod>,
     flags: Vec<String>,
     /// The time to live of the records that new pods get, in seconds.
-    pub(crate) ttl: u16,
+    pub(crate) ttl: u32,
     /// The pods that a stale cache lists, instead of those that are listed.
     pub(crate) frozen_records: Option<Vec<usize>>,
     pub(crate) peer_port: u16,
@@ -171,7 +171,7 @@ impl Fleet {
         let ip = Ipv4Addr::new(127, 0, 3, u8::try_from(index + 1).unwrap());
         self.pods.push(Pod {
             api: Api { address: (ip, self.public_port).into(), http: self.http.clone() },
-            names: NameServer::with_ttl(self.ttl),
+            names: NameServer::start(self.ttl).unwrap(),
             is_stale: false,
             data: self.home.path().join(format!("pod-{index}")),
             is_listed: false,

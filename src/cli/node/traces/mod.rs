@@ -47,12 +47,12 @@ impl Traces {
         let url = collector.map(spans_url);
         if let Some(variable) = variables.disabled_by() {
             if url.is_some() {
-                tracing::info!("{variable} is set, so no spans are sent to otlp_endpoint");
+                tracing::info!(target: crate::LOG_TARGET, "{variable} is set, so no spans are sent to otlp_endpoint");
             }
             return Ok(None);
         }
         for warning in variables.warnings(url.as_deref()) {
-            tracing::warn!("{warning}");
+            tracing::warn!(target: crate::LOG_TARGET, "{warning}");
         }
         url.map(|url| Self::export_to(url, &variables)).transpose()
     }
@@ -77,7 +77,7 @@ impl Traces {
 impl Drop for Traces {
     fn drop(&mut self) {
         if let Err(error) = self.0.shutdown_with_timeout(FLUSH_TIMEOUT) {
-            tracing::warn!(%error, "could not send the last spans; check otlp_endpoint");
+            tracing::warn!(target: crate::LOG_TARGET, %error, "could not send the last spans; check otlp_endpoint");
         }
     }
 }

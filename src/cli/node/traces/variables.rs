@@ -8,7 +8,7 @@ use std::ffi::OsString;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use axum::http::HeaderName;
+use http::HeaderName;
 use opentelemetry::KeyValue;
 use percent_encoding::percent_decode_str;
 

@@ -235,8 +235,8 @@ impl Tls {
 }
 
 #[cfg(test)]
-#[allow(dead_code, clippy::unwrap_used, reason = "a server for tests, which others use fully")]
-#[path = "../../../../tests/cluster/name_server.rs"]
+#[allow(dead_code, unreachable_pub, reason = "the lab, which is above this crate, exports it")]
+#[path = "../../../lab/name_server.rs"]
 mod name_server;
 
 #[cfg(test)]
@@ -248,16 +248,23 @@ mod tests {
         Origin::of(&url.parse().unwrap(), &GatewayConfig::default()).unwrap()
     }
 
+    fn address_records(addresses: &[&str]) -> Vec<name_server::Record> {
+        addresses
+            .iter()
+            .map(|address| name_server::Record::Address(address.parse().unwrap()))
+            .collect()
+    }
+
     fn direct() -> Connector {
         Connector::new(&ProxyConfig::default())
     }
 
     #[tokio::test]
     async fn a_proxy_is_given_only_hosts_that_are_not_known_to_be_private() {
-        let names = name_server::NameServer::start();
+        let names = name_server::NameServer::start(60).unwrap();
         let connector = Connector { resolver: HostResolver::querying(names.address()), ..direct() };
-        names.set_records("public.example", name_server::address_records(&["192.0.1.1"]));
-        names.set_records("private.example", name_server::address_records(&["127.0.0.1"]));
+        names.set_records("public.example", address_records(&["192.0.1.1"]));
+        names.set_records("private.example", address_records(&["127.0.0.1"]));
         for (host, is_given) in [
             ("public.example", true),
             ("unknown.example", true),
@@ -274,15 +281,15 @@ mod tests {
 
     #[tokio::test]
     async fn a_name_that_turns_to_a_private_address_is_refused() {
-        let names = name_server::NameServer::start();
+        let names = name_server::NameServer::start(60).unwrap();
         let resolver = HostResolver::querying(names.address());
         let connector = Connector { resolver, ..direct() };
         let upstream = origin("https://api.example");
-        names.set_records("api.example", name_server::address_records(&["192.0.1.1"]));
+        names.set_records("api.example", address_records(&["192.0.1.1"]));
         // These addresses are connected to, without another lookup.
         let addresses = connector.addresses(&upstream).await.unwrap();
         assert_eq!(addresses, ["192.0.1.1:443".parse().unwrap()]);
-        let turned = name_server::address_records(&["192.0.1.1", "127.0.0.1"]);
+        let turned = address_records(&["192.0.1.1", "127.0.0.1"]);
         names.set_records("api.example", turned);
         assert!(connector.addresses(&upstream).await.unwrap_err().is_refusal());
     }
