@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -37,7 +38,8 @@ STEPS = {
     "client": {
         "acquire": "waited at place_of attempt_of new_id request_id made_at asks new_attempt",
         **{"cancel": "", "give_back": "", "reconcile": "tokens"},
-        **{"started": "duration", "done": "started_age duration keeps_hold may_start_later"},
+        "started": "duration",
+        "done": "started_age duration keeps_hold may_start_later ran_for",
         **{"renew": "at pause split", "end_hold": "", "observe": RESPONSE},
         **{"stamps": "count", "close": "", "pauses": ""},
     },
@@ -96,10 +98,23 @@ def load(folder: Path) -> list[Case]:
     for path in sorted(folder.glob("*.yaml")):
         for fields in yaml.safe_load(path.read_text()):
             try:
-                cases.append(_case(fields))
+                cases += map(_case, _variants(fields))
             except (KeyError, TypeError, ValueError) as error:
                 raise ValueError(f"{path.name}: {fields.get('name')}: {error!r}") from error
     return cases
+
+
+def _variants(fields: dict[str, Any]) -> list[dict[str, Any]]:
+    """A case for each entry of `each`, which takes the place of the word EACH."""
+    if (each := fields.pop("each", None)) is None:
+        return [fields]
+    entries = each.items() if isinstance(each, dict) else zip(each, each, strict=True)
+    text = json.dumps(fields)
+    return [
+        json.loads(text.replace('"EACH"', json.dumps(entry)))
+        | {"name": f"{fields['name']}: {name}"}
+        for name, entry in entries
+    ]
 
 
 def _case(fields: dict[str, Any]) -> Case:

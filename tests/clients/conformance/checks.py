@@ -184,7 +184,7 @@ def report(call: Call, sent: Sent, options: Options) -> None:
     age, base = seconds_of(getattr(message, name)), request.granted_age or 0
     most = base + sent.at - call.began_at
     started_at = call.commanded_at.get("start", request.left_at or request.arrived_at)
-    within(name, age, base + started_at - request.arrived_at, most)
+    within(name, age, base + started_at - request.arrived_at, most - options.get("ran_for", 0))
     duration = seconds_of(message.duration)
     if options.get("duration") == "unfinished":
         within("duration", duration, UNFINISHED_SECONDS, UNFINISHED_SECONDS)

@@ -6,6 +6,7 @@ import asyncio
 from contextlib import suppress
 
 from google.protobuf.message import DecodeError
+from google.rpc import code_pb2
 from harness import undisturbed_listener
 from turnstile.v1 import throttle_pb2 as v1
 
@@ -18,9 +19,20 @@ from transport import Peer, Stream
 REFUSALS = {
     "draining": {"code": "UNAVAILABLE", "reason": "DRAINING"},
     "refusing": {"code": "UNAUTHENTICATED", "reason": "UNKNOWN_TOKEN", "message": "unknown token"},
+    "forbidding": {"code": "PERMISSION_DENIED"},
+    "unimplemented": {"code": "UNIMPLEMENTED"},
 }
+ENDINGS = {f"ending_{name.lower()}": code for name, code in code_pb2.Code.items()}
+PAGES = {
+    "http_200": ("200", "text/html"),
+    "http_404": ("404", "application/grpc"),
+    "http_502": ("502", "text/html"),
+    "http_503": ("503", "text/html"),
+}
+BREAKING = {"resetting", "leaving", *ENDINGS}
+"""These accept a session, and break it at its first message."""
 SERVING = {"serving", "nameless", "misnamed", "proxied"}
-BEHAVIOURS = {*SERVING, "down", "silent", "stalling", "web", *REFUSALS}
+BEHAVIOURS = {*SERVING, "down", "silent", "stalling", "web", *REFUSALS, *PAGES, *BREAKING}
 HEARTBEATS = ("turnstile-heartbeats", "true")
 WEB_RESPONSE = b"HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
 
@@ -92,6 +104,10 @@ class Node:
         if self.behaviour in REFUSALS:
             failed = messages.failure(REFUSALS[self.behaviour])
             stream.finish(failed.code, failed.message, failed.status_details)
+        elif self.behaviour in PAGES:
+            stream.answer_without_status(*PAGES[self.behaviour])
+        elif self.behaviour in BREAKING:
+            stream.accept(("turnstile-node", f"{self.id:016x}"))
         elif self.behaviour in SERVING and stream.method == "Session":
             session = self._sessions[stream] = Session(stream, self.id, self._records)
             self._records.sessions.append(session)
@@ -109,6 +125,12 @@ class Node:
                 self._sessions[stream].on_message(v1.SessionRequest.FromString(message))
             elif self.behaviour in SERVING:
                 unary.on_call(self._records, self.id, stream, message)
+            elif self.behaviour in ENDINGS:
+                stream.finish(ENDINGS[self.behaviour], "ended by the case")
+            elif self.behaviour == "resetting":
+                stream.reset()
+            elif self.behaviour == "leaving":
+                stream.peer.go_away()
         except DecodeError:
             self._records.journal.fail(f"a malformed message in {stream.method}: {message.hex()}")
         except CaseFailed as violation:

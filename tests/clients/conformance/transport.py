@@ -74,6 +74,17 @@ class Stream:
             self._trailers.append(("grpc-status-details-bin", encoded))
         self.peer.flush()
 
+    def answer_without_status(self, http_status: str, content_type: str) -> None:
+        """Ends the call as a server does that knows nothing of gRPC."""
+        self.is_open = False
+        self._trailers = [(":status", http_status), ("content-type", content_type)]
+        self.peer.flush()
+
+    def reset(self) -> None:
+        """Breaks the call, as a proxy does that has lost its node."""
+        self.peer.h2.reset_stream(self.number, ErrorCodes.CANCEL)
+        self.peer.lose(self)
+
     def take_messages(self, data: bytes) -> list[bytes]:
         """Returns the client's messages that end in these bytes."""
         self._received += data
@@ -125,7 +136,7 @@ class Peer(asyncio.Protocol):
         """Stops answering, as a suspended process does. The connection stays open."""
         self._is_speaking = False
         for stream in list(self._streams.values()):
-            self._lose(stream)
+            self.lose(stream)
 
     def reset(self) -> None:
         """Breaks the connection, as a killed process does."""
@@ -135,6 +146,13 @@ class Peer(asyncio.Protocol):
             connected = self.transport.get_extra_info("socket")
             connected.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, no_linger)
             self.transport.abort()
+
+    def go_away(self) -> None:
+        """Closes the connection with GOAWAY, although calls are open."""
+        self.h2.close_connection()
+        self.transport.write(self.h2.data_to_send())
+        self.freeze()
+        self.transport.close()
 
     def connection_lost(self, exc: Exception | None) -> None:
         self.freeze()
@@ -167,7 +185,7 @@ class Peer(asyncio.Protocol):
                 if stream.send_unsent():
                     del self._streams[stream.number]
             except ProtocolError:
-                self._lose(stream)
+                self.lose(stream)
         if not self.transport.is_closing():
             self.transport.write(self.h2.data_to_send())
 
@@ -188,9 +206,10 @@ class Peer(asyncio.Protocol):
         elif isinstance(event, events.StreamEnded) and stream is not None:
             self._listener.on_half_close(stream)
         elif isinstance(event, events.StreamReset) and stream is not None:
-            self._lose(stream)
+            self.lose(stream)
 
-    def _lose(self, stream: Stream) -> None:
+    def lose(self, stream: Stream) -> None:
+        """Forgets a call that has ended without a status."""
         del self._streams[stream.number]
         stream.is_open = False
         self._listener.on_lost(stream)

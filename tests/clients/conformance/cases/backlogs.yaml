@@ -29,6 +29,41 @@
     - client: cancel a1..2
     - {client: acquire a20..21, made_at: true, waited: false}
 
+- name: parked calls stay behind the others at the next node
+  needs: [backlogs]
+  max_requests: 20
+  steps:
+    - {program: acquire a1, connection: a}
+    - client: acquire a1
+    - expect: nothing
+    - {program: acquire a2..20, connection: a}
+    - client: acquire a2..18
+    - node: become down
+    - {client: acquire a1..18, at: another node, made_at: true}
+    - program: cancel a1..2
+    - client: cancel a1..2
+    - {client: acquire a19..20, made_at: true}
+
+- name: a parked call ends in time, and not as an outage
+  needs: [backlogs, errors, tries, deadlines]
+  max_requests: 10
+  steps:
+    - {program: acquire u1, connection: a}
+    - client: acquire u1
+    - expect: nothing
+    - {program: acquire u2..9, connection: a}
+    - client: acquire u2..9
+    - {program: acquire asking, connection: a, niceness: 1}
+    - {client: acquire asking, asks: true}
+    - {program: try tried, connection: a, niceness: 2, fail_open: true}
+    - {program: acquire bounded, connection: a, niceness: 2, max_wait: 0.2}
+    - {program: acquire timed, connection: a, niceness: 2, timeout: 0.2}
+    - result: skipped tried
+    - {result: error bounded, reason: NOT_NOW}
+    - {result: error timed, reason: DEADLINE_EXCEEDED}
+    - program: cancel u1..2
+    - client: cancel u1..2
+
 - name: urgent calls displace the youngest calls of their connection, which return later
   needs: [backlogs]
   max_requests: 20

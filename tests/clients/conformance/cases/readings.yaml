@@ -12,6 +12,10 @@
     - client: acquire plain full zero
     - {node: granted plain full zero, wants_readings: true}
     - {result: granted plain full zero, wants_readings: true}
+    - program: acquire fixed
+    - client: acquire fixed
+    - node: granted fixed
+    - {result: granted fixed, wants_readings: false}
 
 - name: follow is sent with a calendar quota and with the limits of a scope
   needs: [scopes, calendar-quotas, readings]

@@ -219,6 +219,11 @@
     - nodes: become serving
     - {program: acquire retry, connection: a, request_id: order-1}
     - {client: acquire retry, attempt_of: first}
+    # After an answer, the id begins a new attempt.
+    - {node: failed retry, code: PERMISSION_DENIED, reason: FORBIDDEN}
+    - result: error retry
+    - {program: acquire again, connection: a, request_id: order-1}
+    - client: acquire again
 
 - name: a retry does not hang if the node refuses the cancel before it
   needs: [errors, request-ids]

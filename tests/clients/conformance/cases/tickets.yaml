@@ -21,6 +21,25 @@
     - node: granted third
     - result: granted third
 
+- name: a deferred request may return early with its ticket
+  needs: [errors, tickets]
+  fakes: all
+  steps:
+    - {program: acquire first, connection: a, limit: 1}
+    - client: acquire first
+    - node: granted first
+    - result: granted first
+    - {program: acquire second, connection: a, limit: 1, defer_after: 100}
+    - client: acquire second
+    - {node: throttled second, retry_after: 3600, ticket: *ticket}
+    - {result: error second, reason: DEFERRED, ticket: true, retry_after: [3500, 3700]}
+    - program: give_back first
+    - client: give_back first
+    - {program: acquire third, connection: a, limit: 1, ticket_of: second}
+    - client: acquire third
+    - node: granted third
+    - result: granted third
+
 - name: the next node gets the ticket, and what is left until the deferral
   needs: [errors, tickets]
   steps:

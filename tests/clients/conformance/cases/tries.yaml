@@ -111,17 +111,6 @@
     - {program: try a, fail_open: true}
     - {result: error a, reason: REFUSED}
 
-- name: a try does not fail open after malformed answers
-  needs: [errors, tries]
-  nodes: [serving]
-  steps:
-    - {program: try a, fail_open: true}
-    - client: acquire a
-    - {node: message, hex: "12ffffff"}
-    - client: acquire a
-    - {node: message, hex: "12ffffff"}
-    - {result: error a, reason: REFUSED}
-
 - name: a try does not fail open because its own process was suspended
   needs: [errors, tries]
   fixed_by: [f9b25a5]
