@@ -44,7 +44,7 @@ _GROUPS = {
 of files also apply in ``same_result``.
 """
 
-_ORDER = [*_GROUPS, "test_healing.py", "test_holds.py", "test_celery_backlog.py", "test_cluster.py"]
+_ORDER = [*_GROUPS, "test_holds.py", "test_celery_backlog.py"]
 """The files that take longest. They start first."""
 
 

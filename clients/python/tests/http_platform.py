@@ -3,33 +3,20 @@
 from __future__ import annotations
 
 import asyncio
-import threading
 from collections import deque
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from http.server import ThreadingHTTPServer
-from time import monotonic
 
 import httpx
 import httpx2
 import requests
 from harness import PATIENCE
+from harness.mock_platform import Answer, Seen, mock_platform
 
 import turnstile.adaptors.httpx
 import turnstile.adaptors.httpx2
 from turnstile import Connection, NotNow, RateLimit
 from turnstile.adaptors.requests import ThrottlingAdapter
-
-from .http_answers import Answer, AnswerHandler
-
-
-@dataclass
-class Seen:
-    method: str
-    target: str
-    headers: object
-    body: bytes
-    at: float
 
 
 @dataclass
@@ -40,30 +27,16 @@ class Platform:
     answers: deque[Answer] = field(default_factory=deque)
     seen: list[Seen] = field(default_factory=list)
 
-
-class Handler(AnswerHandler):
-    def answer(self):
-        platform = self.server.platform
-        body = self.rfile.read(int(self.headers.get("content-length", 0)))
-        platform.seen.append(Seen(self.command, self.path, self.headers, body, monotonic()))
-        self.send_answer(platform.answers.popleft() if platform.answers else Answer())
-
-    do_GET = do_POST = answer  # noqa: N815
+    def answer(self, seen):
+        self.seen.append(seen)
+        return self.answers.popleft() if self.answers else Answer()
 
 
 @contextmanager
 def running_platform():
-    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        server.platform = Platform(f"http://127.0.0.1:{server.server_port}")
-        # Clients may leave before the end of a response.
-        server.handle_error = lambda *_: None
-        thread = threading.Thread(target=server.serve_forever, args=(0.01,))
-        thread.start()
-        try:
-            yield server.platform
-        finally:
-            server.shutdown()
-            thread.join()
+    platform = Platform()
+    with mock_platform(platform.answer) as platform.url:
+        yield platform
 
 
 @dataclass

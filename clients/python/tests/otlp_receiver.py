@@ -5,12 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from http.server import BaseHTTPRequestHandler
 
+from harness.mock_platform import Answer, Seen, mock_platform
 from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
 from opentelemetry.proto.trace.v1.trace_pb2 import Span
-
-from .scripted_node import serving
 
 
 @dataclass
@@ -31,19 +29,11 @@ def attributes_of(span: Span) -> dict[str, object]:
 def running_receiver() -> Iterator[Receiver]:
     receiver = Receiver()
 
-    class Handler(BaseHTTPRequestHandler):
-        def do_POST(self) -> None:
-            body = self.rfile.read(int(self.headers["content-length"]))
-            for resource in ExportTraceServiceRequest.FromString(body).resource_spans:
-                for scope in resource.scope_spans:
-                    receiver.spans.extend(scope.spans)
-            self.send_response(200)
-            self.send_header("content-length", "0")
-            self.end_headers()
+    def receive(seen: Seen) -> Answer:
+        for resource in ExportTraceServiceRequest.FromString(seen.body).resource_spans:
+            for scope in resource.scope_spans:
+                receiver.spans.extend(scope.spans)
+        return Answer(body=b"")
 
-        def log_message(self, *_: object) -> None:
-            pass
-
-    with serving(Handler) as address:
-        receiver.url = f"http://{address}"
+    with mock_platform(receive) as receiver.url:
         yield receiver

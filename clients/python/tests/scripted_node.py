@@ -1,21 +1,20 @@
-"""Servers on real sockets that answer as a test scripts it."""
+"""A node on a real socket that answers as a test scripts it."""
 
 from __future__ import annotations
 
 import socket
 import socketserver
 import struct
-import threading
 from collections.abc import Callable, Iterator
-from contextlib import AbstractContextManager, contextmanager, suppress
+from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass
-from http.server import BaseHTTPRequestHandler
 
 import h2.config
 import h2.connection
 import h2.events
 import h2.exceptions
 from harness import free_ports
+from harness.serving import serving
 
 from turnstile.v1 import throttle_pb2 as v1
 
@@ -24,16 +23,13 @@ from turnstile.v1 import throttle_pb2 as v1
 class Stream:
     """The server's side of a session."""
 
-    socket: socket.socket
     http: h2.connection.H2Connection
     id: int
 
     def respond(self, request_id: str, **message: object) -> None:
         response = v1.SessionResponse(request_id=request_id, **message)  # type: ignore[arg-type]
-        self.send(response.SerializeToString())
-
-    def send(self, message: bytes, compressed: bool = False) -> None:
-        self.http.send_data(self.id, struct.pack(">BI", compressed, len(message)) + message)
+        data = response.SerializeToString()
+        self.http.send_data(self.id, struct.pack(">BI", 0, len(data)) + data)
 
     def end(self, code: int) -> None:
         status = [("grpc-status", str(code)), ("grpc-message", "scripted")]
@@ -70,11 +66,14 @@ def scripted_node(script: Script | None = None, headers: dict[str, str] | None =
             elif isinstance(event, h2.events.DataReceived) and script is not None:
                 incoming += event.data
                 for request_id in _take_acquires(incoming):
-                    script(Stream(self.request, http, event.stream_id), request_id)
+                    script(Stream(http, event.stream_id), request_id)
             elif isinstance(event, h2.events.StreamEnded):
                 self.request.shutdown(socket.SHUT_RDWR)
 
-    return serving(Handler)
+    # Clients may outlive the server, so no other one must get its port.
+    server = socketserver.ThreadingTCPServer(("127.0.0.1", *free_ports(1)), Handler)
+    server.daemon_threads = True
+    return serving(server)
 
 
 def _take_acquires(incoming: bytearray) -> Iterator[str]:
@@ -83,34 +82,3 @@ def _take_acquires(incoming: bytearray) -> Iterator[str]:
         del incoming[:end]
         if request_id := request.acquire.request_id or request.try_acquire.request_id:
             yield request_id
-
-
-def web_server(answer: Callable[[], tuple[int, str]]) -> Server:
-    """An HTTP/1 server. ``answer`` returns the status and the body of each response."""
-
-    class Handler(BaseHTTPRequestHandler):
-        def do_POST(self) -> None:
-            self.rfile.read(int(self.headers.get("content-length", "0")))
-            status, body = answer()
-            self.send_response(status)
-            self.end_headers()
-            self.wfile.write(body.encode())
-
-        do_PUT = do_DELETE = do_POST  # noqa: N815
-
-        def log_message(self, *_: object) -> None:
-            pass
-
-    return serving(Handler)
-
-
-@contextmanager
-def serving(handler: type[socketserver.BaseRequestHandler]) -> Iterator[str]:
-    # Clients may outlive the server, so no other one must get its port.
-    with socketserver.ThreadingTCPServer(("127.0.0.1", *free_ports(1)), handler) as server:
-        server.daemon_threads = True
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        try:
-            yield f"127.0.0.1:{server.server_address[1]}"
-        finally:
-            server.shutdown()

@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 import requests
 from harness import PATIENCE, labels, wait_until
+from harness.mock_platform import Answer
 from requests.adapters import HTTPAdapter
 
 from turnstile import Connection, RateLimit
@@ -20,7 +21,6 @@ from turnstile.adaptors.httpx import AsyncThrottlingClient, ThrottlingClient
 from turnstile.adaptors.requests import ThrottlingAdapter, ThrottlingSession
 from turnstile.testing import FakeTurnstile
 
-from .http_answers import Answer
 from .http_platform import HTTPX, check_used, hourly, running_platform
 from .test_holds import places
 

@@ -10,13 +10,13 @@ import httpx
 import pytest
 import requests
 from harness import PATIENCE
+from harness.mock_platform import Answer
 from urllib3 import Retry
 
 from turnstile import Connection, HoldLost, RateLimit
 from turnstile.adaptors.requests import ThrottlingAdapter
 from turnstile.testing import FakeTurnstile
 
-from .http_answers import Answer
 from .http_platform import HTTPX, LIBRARIES, Requests
 from .test_holds import check_free, check_taken, places
 

@@ -11,6 +11,7 @@ from functools import partial
 import httpx
 import pytest
 from harness import PATIENCE, labels, wait_until
+from harness.mock_platform import Answer
 
 from turnstile import Connection, RateLimit
 from turnstile.adaptors import _call, _gate
@@ -18,7 +19,6 @@ from turnstile.adaptors.httpx import AsyncThrottlingClient, ThrottlingClient
 from turnstile.adaptors.requests import ThrottlingSession
 from turnstile.testing import FakeTurnstile
 
-from .http_answers import Answer
 from .http_platform import check_used, hourly
 
 each_blocking = pytest.mark.parametrize("kind", [ThrottlingClient, ThrottlingSession])

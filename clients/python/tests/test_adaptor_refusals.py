@@ -13,13 +13,13 @@ import httpx
 import pytest
 import requests
 from harness import ROOT
+from harness.mock_platform import Answer
 
 from turnstile.adaptors._refusal import may_refuse, read_refusal
 from turnstile.adaptors.httpx import ThrottlingTransport
 from turnstile.adaptors.requests import ThrottlingAdapter
 from turnstile.testing import FakeTurnstile
 
-from .http_answers import Answer
 from .http_platform import LIBRARIES, Requests, hourly, pause_of
 
 SHARED = json.loads((ROOT / "tests/support/data/refusals/cases.json").read_text())

@@ -7,13 +7,13 @@ from email.utils import formatdate
 
 import pytest
 import requests
+from harness.mock_platform import Answer
 from urllib3 import Retry
 from urllib3.exceptions import InvalidHeader
 
 from turnstile import BoundReached, Connection, NotNow, RateLimit, Scope, Unavailable
 from turnstile.testing import FakeTurnstile
 
-from .http_answers import Answer
 from .http_platform import Requests, check_used, hourly
 
 ONCE = Retry(1, status_forcelist=[429, 503])

@@ -13,13 +13,13 @@ from importlib import import_module
 import httpx2
 import pytest
 from harness import BINARY, PATIENCE, ROOT
+from harness.mock_platform import Answer, events
 
 from turnstile import Connection, Headroom, InvalidInput, RateLimit, TokenCount, wrap
 from turnstile.adaptors._tokens import Meter, estimate, token_limits, uses_tokens
 from turnstile.adaptors.httpx2 import AsyncThrottlingTransport, ThrottlingTransport
 from turnstile.testing import FakeTurnstile
 
-from .http_answers import Answer, events
 from .http_platform import LIBRARIES, check_used, hourly, pause_of
 
 # `{{TEXT*N}}` stands for N times TEXT.

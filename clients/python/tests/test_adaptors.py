@@ -12,6 +12,7 @@ import httpx2
 import pytest
 import requests
 from harness import PATIENCE, labels, until, wait_until
+from harness.mock_platform import Answer
 from urllib3 import Retry
 
 from turnstile import Connection, InvalidInput, NotNow, RateLimit
@@ -19,7 +20,6 @@ from turnstile.adaptors.httpx import AsyncThrottlingTransport, ThrottlingTranspo
 from turnstile.adaptors.requests import ThrottlingAdapter
 from turnstile.testing import FakeTurnstile
 
-from .http_answers import Answer
 from .http_platform import HTTPX, LIBRARIES, Requests, check_used, hourly, pause_of
 
 each_library = pytest.mark.parametrize("library", LIBRARIES.values(), ids=LIBRARIES)

@@ -7,12 +7,12 @@ import time
 
 import pytest
 
-from turnstile import Connection, DeadlineExceeded, NotNow, RateLimit, Scope
+from turnstile import Connection, RateLimit, Scope
 from turnstile._wire.grpc import Opened
 from turnstile._wire.pending import PendingAcquire
 
 from .patience import restore_answer_timeout
-from .recorder import CONNECTION, STREAM, answer, connected_protocol, granted, settled
+from .recorder import CONNECTION, STREAM, answer, connected_protocol, granted
 
 pytestmark = pytest.mark.usefixtures("manual_time")
 
@@ -33,25 +33,6 @@ def acquire(protocol, connection=CONNECTION, **options):
 def poll_after(protocol, seconds):
     time.sleep(seconds)
     protocol.poll(time.monotonic())
-
-
-@pytest.mark.parametrize(
-    ("options", "error"),
-    [({"is_try": True}, NotNow), ({"max_wait": 1}, NotNow), ({"timeout": 1}, DeadlineExceeded)],
-)
-def test_a_parked_call_ends_in_time_and_not_as_an_outage(monkeypatch, options, error):
-    protocol, link = open_session(monkeypatch, 10)
-    for _ in range(9):
-        acquire(protocol)
-    # This call has the only ask.
-    acquire(protocol, niceness=1, defer_after=60)
-    poll_after(protocol, 0)
-    link.take_kinds()
-    parked = acquire(protocol, niceness=2, **options)
-    poll_after(protocol, 1)
-    with pytest.raises(error):
-        settled(parked.answer)
-    assert not any(link.take_kinds())
 
 
 def test_parked_calls_are_sent_by_niceness_and_arrival_with_what_is_left_to_wait(monkeypatch):
@@ -113,17 +94,6 @@ def test_random_calls_stay_within_the_bound_of_a_node_and_all_end(monkeypatch):
     assert protocol.is_idle
     assert not groups
     assert not protocol._admission._groups
-
-
-def test_calls_get_lanes_only_when_places_run_short_and_can_then_be_displaced(monkeypatch):
-    protocol, link = open_session(monkeypatch, 10)
-    bulk = [acquire(protocol, niceness=5) for _ in range(9)]
-    assert not protocol._admission._groups
-    link.take_kinds()
-    urgent = acquire(protocol)
-    poll_after(protocol, 0)
-    assert link.sent[0].cancel.request_id == bulk[-1].request_id
-    assert link.sent[1].acquire.request_id == urgent.request_id
 
 
 def test_a_lower_bound_displaces_the_youngest_calls_that_had_no_lane(monkeypatch):

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from harness import PATIENCE, NodeProcess, wait_until
 
-from turnstile import AllocationClient, Closed, CostOverLimit, InvalidInput, Superseded
+from turnstile import AllocationClient, Closed, CostOverLimit, InvalidInput
 
 
 def set_rate(node: NodeProcess, name: str, rate: float) -> None:
@@ -53,19 +53,6 @@ def test_a_client_spends_its_share_in_order(shared_node: NodeProcess, name: str)
     with pytest.raises(Closed):
         resource.acquire()
     assert not resource.try_acquire()
-
-
-def test_the_older_of_two_clients_with_one_id_learns_why(
-    shared_node: NodeProcess, name: str
-) -> None:
-    set_rate(shared_node, name, 100)
-    with AllocationClient(name, [shared_node.address]) as older:
-        older.resource(name).acquire()
-        with AllocationClient(name, [shared_node.address]) as newer:
-            wait_until(lambda: newer._run._is_registered)
-            wait_until(lambda: older._run._wake.set() or older._run.error)
-            with pytest.raises(Superseded):
-                older.resource(name).acquire(100)
 
 
 def test_a_client_survives_a_lost_node(node: NodeProcess, shared_node: NodeProcess) -> None:

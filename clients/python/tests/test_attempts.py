@@ -11,7 +11,6 @@ from turnstile._base.answer import Answer
 from turnstile._sessions.protocol import SessionProtocol
 from turnstile._wire.link import Link
 from turnstile._wire.pending import PendingAcquire
-from turnstile.v1 import throttle_pb2 as v1
 
 from .recorder import CONNECTION, Recorder, answer, connected_protocol, granted, settled
 
@@ -89,22 +88,6 @@ def test_a_retry_with_the_same_id_replaces_a_late_grant() -> None:
         settled(pending.answer)
     answer(protocol, retry, granted=granted(age=0))
     assert retry.answer.done()
-
-
-def test_a_retry_with_the_same_id_continues_an_unanswered_attempt() -> None:
-    protocol, link = connected_protocol()
-    unanswered, retry, other = (PendingAcquire.of(CONNECTION, request_id=CHOSEN) for _ in range(3))
-    protocol.acquire(unanswered)
-    first_sent = take_sent(link)
-    protocol.disconnected("killed")
-    protocol.cancel(unanswered)
-    link = next_session(protocol)
-    protocol.acquire(retry)
-    assert take_sent(link) == first_sent
-    # After an answer, the next request with this id is a new attempt.
-    answer(protocol, retry, throttled=v1.Throttled(retry_after={}))
-    protocol.acquire(other)
-    assert take_sent(link) != first_sent
 
 
 def test_the_number_of_remembered_attempts_is_bounded() -> None:

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import gc
-import itertools
 import signal
 import subprocess
 import sys
 import threading
 import time
 import uuid
-from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
@@ -33,23 +31,9 @@ from turnstile import (
 from turnstile._base.stacks import current_frames
 from turnstile._wire.pending import HeldSlot
 
-SPACING = 0.3
-
 
 def limited(name: str, count: int = 1, window: float = 3600) -> Connection:
     return Connection("test", name, rate_limit=RateLimit(count, window))
-
-
-def test_calls_are_a_window_apart_and_return_their_results(client: Turnstile, name: str) -> None:
-    starts: list[float] = []
-
-    def call() -> int:
-        starts.append(time.monotonic())
-        return len(starts)
-
-    spaced = Connection("test", name, rate_limit=RateLimit(1, SPACING))
-    assert [client.throttle(spaced, call) for _ in range(3)] == [1, 2, 3]
-    assert all(later - earlier >= SPACING for earlier, later in itertools.pairwise(starts))
 
 
 def test_a_connection_can_be_a_mapping(client: Turnstile, name: str) -> None:
@@ -171,24 +155,6 @@ def wait_for_queue(client: Turnstile, name: str, length: int) -> None:
     wait_until(lambda: len(labels(client.nodes[0], f"test/{name}")) == length, what="the queue")
 
 
-def test_lower_niceness_is_served_first(client: Turnstile, name: str) -> None:
-    order: list[int] = []
-    blocker = client.acquire(limited(name))
-
-    def wait(niceness: int) -> None:
-        with client.acquire(limited(name), niceness=niceness, timeout=PATIENCE) as permit:
-            order.append(niceness)
-            permit.give_back()
-
-    with ThreadPoolExecutor(3) as pool:
-        for length, niceness in enumerate((9, 0, 5), start=1):
-            pool.submit(wait, niceness)
-            wait_for_queue(client, name, length)
-        assert order == []
-        blocker.give_back()
-    assert order == [0, 5, 9]
-
-
 @pytest.mark.parametrize("request_id", ["order-1234/é", "k" * 256, uuid.uuid4()])
 def test_a_request_id_is_granted_once(
     client: Turnstile, name: str, request_id: str | uuid.UUID
@@ -263,34 +229,6 @@ def test_tokens_are_estimated_and_reconciled(client: Turnstile, name: str) -> No
     assert client.try_acquire(model, tokens=200) is not None
     with client.acquire(limited(name + "-plain")) as permit, pytest.raises(NotOpen):
         permit.reconcile(5, strict=True)
-
-
-def test_a_try_gets_only_free_slots(client: Turnstile, name: str) -> None:
-    connection = limited(name, count=2)
-    assert [client.try_throttle(connection, lambda: "ran") for _ in range(4)] == [
-        "ran",
-        "ran",
-        None,
-        None,
-    ]
-
-
-def test_a_try_never_overtakes_a_waiting_request(client: Turnstile, name: str) -> None:
-    connection = limited(name, count=2)
-    blocker = client.acquire(connection)
-    with ThreadPoolExecutor(2) as pool:
-        first = pool.submit(client.acquire, connection, cost=2, timeout=PATIENCE)
-        wait_for_queue(client, name, 1)
-        second = pool.submit(client.acquire, connection, timeout=PATIENCE)
-        wait_for_queue(client, name, 2)
-        # One unit is free, but the first waiting request needs two.
-        assert [client.try_acquire(connection) for _ in range(10)] == [None] * 10
-        blocker.give_back()
-        permit = first.result()
-        assert client.try_acquire(connection) is None
-        assert not second.done()
-        permit.give_back()
-        second.result().done()
 
 
 def test_all_clients_of_a_process_share_one_session(client: Turnstile, name: str) -> None:

@@ -11,7 +11,6 @@ from harness import IS_LONG, MEASUREMENTS, Cluster, wait_until
 from turnstile import Turnstile
 
 from .celery_support import running_jobs
-from .test_cluster import owner_of
 
 JOBS, COUNT, WINDOW = (2000, 100, 10) if IS_LONG else (40, 10, 1)
 CHILDREN = 4 if IS_LONG else 2
@@ -45,7 +44,7 @@ def test_deferred_tasks_survive_the_death_of_their_owner(
         # A new owner knows no tickets yet, so tasks that arrive later would pass the deferred ones.
         wait_until(lambda: jobs.store.scard("arrived") == JOBS, 300, "the first run of all tasks")
         wait_for_calls(JOBS // 2)
-        owner_of(cluster, "celery", "backlog").kill()
+        cluster.owner_node("celery", "backlog").kill()
         wait_for_calls(JOBS)
         assert [jobs.result(task) for task in sent] == ["response"] * JOBS
         runs, calls = jobs.events("run"), jobs.events("call")

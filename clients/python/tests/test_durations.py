@@ -8,12 +8,11 @@ from collections.abc import Callable
 import httpx
 import pytest
 import requests
+from harness.mock_platform import Answer, mock_platform
 
 from turnstile import Connection, NotNow, RateLimit, Turnstile, throttle
 from turnstile.adaptors.httpx import AsyncThrottlingTransport, ThrottlingTransport
 from turnstile.adaptors.requests import ThrottlingAdapter
-
-from .scripted_node import web_server
 
 LIMIT = RateLimit(1, 0.1, guard_seconds=60, delivery_bound_seconds=5)
 PLATFORM = httpx.MockTransport(lambda _: httpx.Response(200))
@@ -21,10 +20,10 @@ REQUEST = httpx.Request("GET", "http://127.0.0.1/")
 
 
 def by_requests(client: Turnstile, connection: Connection) -> None:
-    with web_server(lambda: (200, "")) as address, requests.Session() as session:
+    with mock_platform(lambda _: Answer()) as url, requests.Session() as session:
         session.trust_env = False
         session.mount("http://", ThrottlingAdapter(client, connection))
-        session.post(f"http://{address}/")
+        session.post(url)
 
 
 CALLS: dict[str, Callable[[Turnstile, Connection], object]] = {

@@ -5,31 +5,25 @@ from __future__ import annotations
 import socket
 import threading
 import time
-import uuid
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 
 import h2.config
 import h2.connection
 import pytest
-from harness import IS_LONG, PATIENCE, NodeProcess, free_addresses, labels, wait_until
+from harness import IS_LONG, PATIENCE, NodeProcess, free_addresses, wait_until
 
 from turnstile import (
     Closed,
     Connection,
     DeadlineExceeded,
-    NotNow,
     RateLimit,
-    Refused,
     Turnstile,
     Unavailable,
 )
 from turnstile._wire.grpc import GrpcConnection
-from turnstile._wire.pending import PendingAcquire
 
-from .patience import lengthen_timeouts, restore_answer_timeout
-from .recorder import settled
+from .patience import restore_answer_timeout
 from .test_logger import Recorded
 
 SLOW = RateLimit(1, 3600)
@@ -200,156 +194,6 @@ def test_an_idle_session_counts_as_available_while_its_node_answers_pings(
         node.spawn()
         node.wait_until_serving()
         wait_until(lambda: reports_of(log)[:2] == ["warning", "info"], what="answers to pings")
-
-
-def test_a_waiting_request_is_served_when_the_node_starts(name: str) -> None:
-    node = NodeProcess(["--memory"], address=unused_address())
-    with Turnstile([node.address]) as client:
-        waiter = threading.Thread(
-            target=lambda: client.acquire(Connection("test", name, rate_limit=SLOW)).done()
-        )
-        waiter.start()
-        wait_until(
-            lambda: client._handle.sessions.first._failed_attempts > 2, what="three attempts"
-        )
-        node.spawn()
-        try:
-            node.wait_until_serving()
-            waiter.join(PATIENCE)
-            assert not waiter.is_alive()
-        finally:
-            node.end()
-
-
-@pytest.mark.parametrize("reply", [b"", b"HTTP/1.1 400 Bad Request\r\n\r\n", b"\0" * 64])
-def test_a_server_that_is_silent_or_speaks_another_protocol_is_skipped(
-    shared_node: NodeProcess, name: str, reply: bytes, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    if not reply:
-        restore_answer_timeout(monkeypatch)
-    connection, began = Connection("test", name, rate_limit=SLOW), time.monotonic()
-    with fake_server(reply) as address, Turnstile([address, shared_node.address]) as client:
-        assert client.throttle(connection, lambda: 1, timeout=PATIENCE) == 1
-    with (
-        fake_server(reply) as address,
-        Turnstile([address]) as client,
-        pytest.raises(Refused if reply else Unavailable),
-    ):
-        client.try_acquire(connection)
-    assert not IS_LONG or time.monotonic() - began < 4.5
-
-
-def test_a_waiting_request_survives_a_restart_of_its_node(node: NodeProcess, name: str) -> None:
-    connection = Connection("test", name, rate_limit=SLOW)
-    with Turnstile([node.address]) as client:
-        client.acquire(connection).done()
-        served = threading.Event()
-        waiter = threading.Thread(target=lambda: client.throttle(connection, served.set))
-        waiter.start()
-        session = client._handle.sessions.first
-        wait_until(lambda: labels(node.address, f"test/{name}"), what="a waiting request")
-        node.kill()
-        wait_until(lambda: session._link is None, what="the loss of the node")
-        assert not served.is_set()
-        node.spawn()
-        node.wait_until_serving()
-        assert served.wait(PATIENCE)
-        waiter.join(PATIENCE)
-
-
-def test_the_client_leaves_a_suspended_node(
-    node: NodeProcess, shared_node: NodeProcess, name: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    connection = Connection("test", name, rate_limit=SLOW)
-    with Turnstile([node.address, shared_node.address]) as client:
-        client.acquire(connection).done()
-        began = time.monotonic()
-        node.pause()
-        restore_answer_timeout(monkeypatch)
-        # The other node has granted nothing yet, because the two are not a cluster.
-        client.acquire(connection, timeout=PATIENCE).done()
-        took = time.monotonic() - began
-    assert took > 0.5
-    assert not IS_LONG or took < 4
-
-
-def test_a_timeout_also_ends_a_request_without_a_node(node: NodeProcess, name: str) -> None:
-    connection = Connection("test", name, rate_limit=SLOW)
-    with Turnstile([node.address]) as client:
-        client.acquire(connection).done()
-        began = time.monotonic()
-        with ThreadPoolExecutor() as pool:
-            waiter = pool.submit(client.acquire, connection, timeout=2)
-            wait_until(lambda: waiter.done() or labels(node.address, f"test/{name}"))
-            node.kill()
-            assert isinstance(waiter.exception(PATIENCE), DeadlineExceeded)
-        assert time.monotonic() - began >= 2
-
-
-def test_reconciles_of_a_lost_session_are_sent_in_the_next_one(
-    node: NodeProcess, name: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    model = Connection("test", name, rate_limit=RateLimit(1000, 3600, "tokens"))
-    with Turnstile([node.address]) as client:
-        permits = [client.acquire(model, tokens=2) for _ in range(300)]
-        session = client._handle.sessions.first
-        lost = session._protocol._session_number
-        node.pause()
-        restore_answer_timeout(monkeypatch)
-        refunds: list[int] = []
-        threads = [
-            threading.Thread(
-                target=lambda permit=permit: refunds.append(permit.reconcile(1).refunded.tokens)
-            )
-            for permit in permits
-        ]
-        for thread in threads:
-            thread.start()
-        wait_until(lambda: session._protocol._session_number > lost, what="the next session")
-        lengthen_timeouts(monkeypatch)
-        node.resume()
-        for thread in threads:
-            thread.join(PATIENCE)
-        # Each reconcile counts once, even if it was sent twice.
-        client.acquire(model, tokens=700, timeout=PATIENCE).done()
-        assert client.try_acquire(model, tokens=1) is None
-        assert refunds == [1] * 300
-
-
-def test_a_slot_can_be_given_back_in_a_later_session(node: NodeProcess, name: str) -> None:
-    connection = Connection("test", name, rate_limit=SLOW)
-    with Turnstile([node.address]) as client:
-        permit = client.acquire(connection)
-        session = client._handle.sessions.first
-        # Breaks the connection, while the node continues.
-        assert session._link is not None
-        session._link.socket.shutdown(socket.SHUT_RDWR)
-        wait_until(
-            lambda: session._protocol._session_number >= 2 and session._protocol.is_open,
-            what="the next session",
-        )
-        with pytest.raises(NotNow):
-            client.acquire(connection, max_wait=1)
-        permit.give_back()
-        client.acquire(connection, timeout=PATIENCE).done()
-
-
-def test_a_late_grant_of_a_lost_session_is_granted_again(node: NodeProcess, name: str) -> None:
-    with Turnstile([node.address]) as client:
-        session = client._handle.sessions.first
-        pending = PendingAcquire.of(
-            Connection("test", name, rate_limit=SLOW), request_id=uuid.uuid4()
-        )
-        session.acquire(pending)
-        held = settled(pending.answer, within=PATIENCE)
-        assert session._link is not None
-        session._link.socket.shutdown(socket.SHUT_RDWR)
-        wait_until(
-            lambda: session._protocol._session_number >= 2 and session._protocol.is_open,
-            what="the next session",
-        )
-        session.reacquire(pending, held)
-        assert settled(pending.answer, within=PATIENCE).request_id == held.request_id
 
 
 def test_closing_a_client_during_other_calls_loses_no_message(node: NodeProcess, name: str) -> None:

@@ -12,7 +12,7 @@ from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context
 
 import pytest
-from harness import IS_LONG, MEASUREMENTS, PATIENCE, NodeProcess, metric, wait_until
+from harness import IS_LONG, MEASUREMENTS, PATIENCE, NodeProcess, metric, until, wait_until
 
 from turnstile import (
     AsyncTurnstile,
@@ -26,8 +26,6 @@ from turnstile import (
 from turnstile._base.log import ClientLog
 from turnstile._sessions.session import Session
 from turnstile._wire.pending import PendingAcquire, UnaryCall
-
-from .test_asyncio import wait_until_queued
 
 FORKS = 20 if IS_LONG else 6
 
@@ -222,9 +220,9 @@ def test_an_event_loop_survives_a_fork_and_the_child_runs_its_own(
         async with AsyncTurnstile([node.address]) as client:
             blocker = await client.acquire(connection, cost=2)
             waiter = asyncio.create_task(client.throttle(connection, call, timeout=PATIENCE))
-            await wait_until_queued(node, 1)
+            await until(lambda: metric(node, "turnstile_queued_requests") == 1)
             child = fork(lambda: asyncio.run(client.throttle(connection, call, timeout=PATIENCE)))
-            await wait_until_queued(node, 2)
+            await until(lambda: metric(node, "turnstile_queued_requests") == 2)
             blocker.give_back()
             await waiter
             assert await asyncio.to_thread(exit_code, child) == 0

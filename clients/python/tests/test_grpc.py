@@ -12,7 +12,6 @@ import h2.settings
 import pytest
 
 from turnstile._wire.grpc import (
-    UNAVAILABLE,
     Ended,
     Event,
     GrpcConnection,
@@ -96,25 +95,6 @@ def test_messages_can_arrive_in_pieces_of_any_size() -> None:
     ]
 
 
-def test_an_error_has_a_code_a_message_and_details() -> None:
-    _, server, stream = pair()
-    status = [
-        ("grpc-status", "5"),
-        ("grpc-message", "not%20found"),
-        ("grpc-status-details-bin", "AQI"),
-    ]
-    server.http.send_headers(stream, [*HEADERS, *status], end_stream=True)
-    assert server.exchange() == [Ended(stream, 5, "not found", b"\x01\x02")]
-
-
-def test_an_http_error_becomes_unavailable() -> None:
-    _, server, stream = pair()
-    server.http.send_headers(stream, [(":status", "503")], end_stream=True)
-    (ended,) = server.exchange()
-    assert isinstance(ended, Ended)
-    assert ended.code == UNAVAILABLE
-
-
 def test_a_reset_stream_does_not_affect_others() -> None:
     client, server, stream = pair()
     other = client.open("/a.B/D")
@@ -123,13 +103,6 @@ def test_a_reset_stream_does_not_affect_others() -> None:
     server.http.send_headers(other, HEADERS)
     events = server.exchange()
     assert [type(event) for event in events] == [Ended, Opened]
-
-
-def test_a_connection_that_the_peer_closes_has_failed() -> None:
-    _, server, _ = pair()
-    server.http.close_connection()
-    with pytest.raises(NodeFailed):
-        server.exchange()
 
 
 def test_messages_that_arrive_together_with_the_end_of_the_connection_count() -> None:
@@ -141,24 +114,6 @@ def test_messages_that_arrive_together_with_the_end_of_the_connection_count() ->
     assert not client.has_room
     with pytest.raises(NodeFailed):
         client.data_to_send()
-
-
-@pytest.mark.parametrize("prefix", [b"\x01\x00\x00\x00\x01", b"\x00\xff\xff\xff\xff"])
-def test_a_compressed_or_oversized_message_fails_the_connection(prefix: bytes) -> None:
-    _, server, stream = pair()
-    server.http.send_headers(stream, HEADERS)
-    server.http.send_data(stream, prefix)
-    with pytest.raises(NodeFailed):
-        server.exchange()
-
-
-def test_the_peer_limits_the_number_of_streams() -> None:
-    client, server, _ = pair()
-    server.http.update_settings({h2.settings.SettingCodes.MAX_CONCURRENT_STREAMS: 2})
-    server.exchange()
-    assert client.has_room
-    client.open("/a.B/D")
-    assert not client.has_room
 
 
 @pytest.mark.parametrize("padding", [(None,), (None, 200), (None, None, None, 0)], ids=str)

@@ -10,12 +10,12 @@ import time
 from contextlib import suppress
 
 import pytest
+from harness.mock_platform import Answer
 
 from turnstile import Turnstile, throttle
 from turnstile._holds import end, write_barriers
 from turnstile._wire.link import Link
 
-from .http_answers import Answer
 from .http_platform import LIBRARIES
 from .test_fork import fork
 from .test_holds import places

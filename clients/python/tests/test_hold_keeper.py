@@ -8,14 +8,13 @@ from types import SimpleNamespace
 
 import pytest
 
-from turnstile import HoldLost, Refused, Unavailable
+from turnstile import Unavailable
 from turnstile._base.log import ClientLog
 from turnstile._holds.keeper import HoldKeeper, NodeLease
 from turnstile._wire.messages import to_duration
 from turnstile.v1 import throttle_pb2 as v1
 
 RENEWED = v1.Renewal(outcome=v1.RENEWAL_OUTCOME_RENEWED, lease=to_duration(30 * 10**9))
-NOT_HELD = v1.Renewal(outcome=v1.RENEWAL_OUTCOME_NOT_HELD)
 UNANSWERED = v1.Renewal(outcome=v1.RENEWAL_OUTCOME_UNANSWERED)
 
 
@@ -55,29 +54,9 @@ def answer(call, *renewals):
     call.future.set_result(v1.RenewResponse(renewals=renewals).SerializeToString())
 
 
-def test_a_due_hold_takes_those_along_that_have_used_a_sixth(rig):
-    for permit, since in ((b"due", 0), (b"joins", 4), (b"young", 6)):
-        rig.hold(permit, since)
-    assert rig.at(9.9) == []
-    (call,) = rig.at(10)
-    assert (permits(call), call.expires_at) == ([b"due", b"joins"], 15)
-
-
-def test_a_renewed_lease_runs_from_the_sending(rig):
-    lease = rig.hold(b"a")
-    (call,) = rig.at(10)
-    rig.at(14)
-    answer(call, RENEWED)
-    rig.at(36.9)
-    assert not lease.is_lost
-    rig.at(37)
-    assert lease.loss is not None
-
-
-@pytest.mark.parametrize("renewals", [[UNANSWERED], [], [v1.Renewal(outcome=RENEWED.outcome)]])
-def test_a_renewal_without_a_result_is_repeated(rig, renewals):
+def test_a_renewal_without_a_lease_is_repeated(rig):
     rig.hold(b"a")
-    answer(*rig.at(10), *renewals)
+    answer(*rig.at(10), v1.Renewal(outcome=RENEWED.outcome))
     assert rig.at(10.05) == []
     assert permits(*rig.at(10.11)) == [b"a"]
 
@@ -94,37 +73,11 @@ def test_a_late_answer_does_not_revive_a_lost_hold(rig):
     assert [call.method for call in rig.at(40)] == ["EndHold"]
 
 
-def test_each_hold_has_its_own_result(rig):
-    kept, lost = rig.hold(b"a"), rig.hold(b"b")
-    answer(*rig.at(10), RENEWED, NOT_HELD)
-    assert (kept.is_lost, lost.is_lost) == (False, True)
-    assert permits(*rig.at(20)) == [b"a"]
-    lost.finish(ends_hold=True)
-    assert [call.method for call in rig.at(20)] == ["EndHold"]
-
-
 def test_a_slow_renewal_does_not_delay_that_of_a_short_lease(rig):
     rig.hold(b"long")
     rig.at(10)
     rig.hold(b"short", since=10, seconds=1)
     assert permits(*rig.at(10.34)) == [b"short"]
-
-
-def test_renewals_are_split_only_by_size(rig):
-    for number in range(100):
-        rig.hold(b"%1000d" % number)
-    calls = rig.at(10)
-    assert [len(permits(call)) for call in calls] == [59, 41]
-    assert len(calls[0].request) <= 60_000
-
-
-def test_an_end_is_repeated_until_it_has_an_answer(rig):
-    rig.hold(b"a").finish(ends_hold=True)
-    for now, error in enumerate([Unavailable("down"), Refused("no", "NEWS"), HoldLost("ended")]):
-        assert rig.keeper.calls.has_pending_ends
-        (call,) = rig.at(now)
-        call.future.set_exception(error)
-    assert not rig.keeper.calls.has_pending_ends
 
 
 def test_an_end_is_given_up_with_its_lease(rig):

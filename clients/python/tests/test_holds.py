@@ -8,7 +8,6 @@ import subprocess
 import sys
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
 from contextvars import Context
 
 import pytest
@@ -30,7 +29,6 @@ from turnstile import (
 from turnstile._holds.lease import to_text
 
 from .patience import PATIENT
-from .test_cluster import owner_of
 from .test_fork import exit_code, fork
 
 LEASE = 7
@@ -46,28 +44,14 @@ def check_free(client, connection):
     client.acquire(connection, timeout=PATIENCE).done()
 
 
-def check_taken(client, connection, seconds=0.2):
+def check_taken(client, connection):
     """Waits as an unrelated caller, which is inside no call."""
     with pytest.raises(DeadlineExceeded):
-        Context().run(asyncio.run, client.aio.acquire(connection, timeout=seconds))
+        Context().run(asyncio.run, client.aio.acquire(connection, timeout=0.2))
 
 
 def end_from_outside(client, permit):
     client.take_over(to_text(permit)).end()
-
-
-def test_no_more_calls_run_than_there_are_places(client, name):
-    running, counts, together = set(), [], threading.Barrier(3)
-
-    def call():
-        running.add(threading.get_ident())
-        counts.append(len(running))
-        together.wait(PATIENCE)
-        running.remove(threading.get_ident())
-
-    with ThreadPoolExecutor(30) as pool:
-        list(pool.map(lambda _: client.throttle(places(name, 3), call, cost=7), range(30)))
-    assert max(counts) == 3
 
 
 def test_a_full_limit_is_named(client, name):
@@ -96,37 +80,6 @@ def test_each_end_of_a_permit_frees_the_place(client, name, end):
     check_free(client, places(name))
 
 
-def test_an_error_and_a_cancellation_free_the_place(client, name):
-    with pytest.raises(ZeroDivisionError) as kept:
-        client.throttle(places(name), lambda: 1 / 0)
-
-    async def cancel():
-        started = asyncio.Event()
-
-        async def call():
-            started.set()
-            await asyncio.Event().wait()
-
-        task = asyncio.create_task(client.aio.throttle(places(name), call, timeout=PATIENCE))
-        await asyncio.wait_for(started.wait(), PATIENCE)
-        task.cancel()
-        with pytest.raises(asyncio.CancelledError):
-            await task
-        await asyncio.to_thread(check_free, client, places(name))
-
-    asyncio.run(cancel())
-    assert kept.traceback
-
-
-def test_a_slow_call_keeps_its_place_beyond_its_lease(client, name):
-    def call():
-        check_taken(client, places(name, lease=LEASE), LEASE + 1)
-        return current_hold().is_lost
-
-    assert client.throttle(places(name, lease=LEASE), call) is False
-    assert current_hold() is None
-
-
 def test_a_holder_learns_that_its_hold_was_ended_elsewhere(client, name):
     with client.acquire(places(name, lease=LEASE)) as permit:
         assert not permit.hold.wait_lost(0)
@@ -136,18 +89,7 @@ def test_a_holder_learns_that_its_hold_was_ended_elsewhere(client, name):
             permit.hold.check()
 
 
-def test_a_holder_without_a_node_is_told_before_its_lease_ends(node, name):
-    began_at = time.monotonic()
-    with Turnstile([node.address]) as client, client.acquire(places(name, lease=4)) as permit:
-        node.pause()
-        assert permit.hold.wait_lost(PATIENCE)
-        took = time.monotonic() - began_at
-        node.resume()
-    assert took > 2
-    assert not IS_LONG or took < 4
-
-
-@pytest.mark.parametrize("way", ["throttle", "try_throttle", "decorator"])
+@pytest.mark.parametrize("way", ["try_throttle", "decorator"])
 def test_a_loss_cancels_an_async_call(node, name, way):
     connection, seen = places(name, lease=4), []
 
@@ -165,7 +107,7 @@ def test_a_loss_cancels_an_async_call(node, name, way):
         await client.throttle(places("warm-up"), lambda: None)
         decorated = throttle(name, rate=connection.rate_limits, client=client)(call)
         with pytest.raises(HoldLost, match="no node has renewed it"):
-            await (decorated() if way == "decorator" else getattr(client, way)(connection, call))
+            await (decorated() if way == "decorator" else client.try_throttle(connection, call))
         # The task is not cancelled.
         await client.throttle(places(name), lambda: None, timeout=PATIENCE)
 
@@ -175,13 +117,13 @@ def test_a_loss_cancels_an_async_call(node, name, way):
 
 
 def test_another_client_takes_over_a_hold(shared_node, client, name):
-    connection = places(name, lease=LEASE)
+    connection = places(name)
     with Turnstile([shared_node.address] * 2) as first:
         text = first.throttle(connection, lambda: current_hold().hand_on())
 
     async def take_over():
         async with await client.aio.take_over(text) as hold:
-            await asyncio.to_thread(check_taken, client, connection, LEASE + 1)
+            await asyncio.to_thread(check_taken, client, connection)
             assert not hold.is_lost
         with pytest.raises(NotOpen):
             hold.hand_on()
@@ -190,14 +132,6 @@ def test_another_client_takes_over_a_hold(shared_node, client, name):
     check_free(client, connection)
     with pytest.raises(HoldLost):
         client.take_over(text)
-
-
-def test_a_hold_that_is_not_taken_over_ends_with_its_lease(client, name):
-    began_at = time.monotonic()
-    with client.acquire(places(name, lease=LEASE)) as permit:
-        permit.hand_on()
-    check_free(client, places(name, lease=LEASE))
-    assert time.monotonic() - began_at >= LEASE
 
 
 @pytest.mark.parametrize("text", ["", "not a permit", "A", "AAAA", b"AAAA", None])
@@ -256,19 +190,6 @@ def test_a_forked_child_does_not_renew_a_hold_of_its_parent(client, name):
         child = fork(lambda: check_free(client, places(name, lease=LEASE)))
         permit.hand_on()
     assert exit_code(child) == 0
-
-
-def test_a_hold_outlives_the_node_of_its_session_and_its_owner(cluster, name):
-    # A renewal must succeed within 11 s, which includes the failover.
-    connection, owner = places(name, lease=20), owner_of(cluster, "test", name)
-    with Turnstile(sorted(cluster.addresses, key=lambda it: it != owner.address)) as client:
-        with client.acquire(connection) as permit:
-            owner.kill()
-            check_taken(client, connection, 22)
-            assert not permit.hold.is_lost
-        began_at = time.monotonic()
-        check_free(client, connection)
-        assert not IS_LONG or time.monotonic() - began_at < 6
 
 
 def test_many_holds_need_no_threads_and_little_time(node, name):

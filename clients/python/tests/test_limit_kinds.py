@@ -9,7 +9,7 @@ import pytest
 from harness import PATIENCE
 
 from turnstile import Connection, Headroom, InvalidInput, NotNow, RateLimit, WrongType
-from turnstile._wire.messages import describe_blocker, to_duration, to_limit
+from turnstile._wire.messages import describe_blocker, to_duration
 from turnstile.v1 import throttle_pb2 as v1
 
 KINDS = [
@@ -67,15 +67,6 @@ def test_errors_of_the_constructor_name_its_arguments():
         RateLimit(5, max_concurrent=5)
     with pytest.raises(WrongType, match=r"^window_seconds: is required"):
         RateLimit(5)
-
-
-def test_a_request_has_only_the_fields_of_its_kind():
-    sent = [{field.name for field, _ in to_limit(limit).ListFields()} for limit, _ in KINDS[:3]]
-    assert sent == [
-        {"max_concurrent"},
-        {"max_concurrent", "lease", "headroom"},
-        {"request_count", "per", "dimension"},
-    ]
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ import pickle
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from harness import IS_LONG, PATIENCE, NodeProcess, labels, until, wait_until
+from harness import IS_LONG, PATIENCE, labels, until, wait_until
 
 from turnstile import (
     AsyncTurnstile,
@@ -102,20 +102,6 @@ def test_parked_calls_follow_thousands_of_cancelled_ones(client, name):
 
 
 @pytest.mark.usefixtures("small_sessions")
-def test_parked_calls_keep_their_order_beside_cancelled_ones(client, name):
-    connection = Connection("test", name, rate_limit=RateLimit(max_concurrent=1, lease_seconds=600))
-
-    async def main():
-        tasks = await start(client.aio, connection, 60)
-        for task in tasks[1::2]:
-            task.cancel()
-        return await asyncio.gather(*tasks[::2])
-
-    grants = run(main())
-    assert grants == sorted(grants)
-
-
-@pytest.mark.usefixtures("small_sessions")
 def test_kept_permits_block_no_call_and_can_be_given_back(client, name):
     connection = hourly(name, 30)
     permits = [client.acquire(connection, timeout=PATIENCE) for _ in range(20)]
@@ -150,22 +136,6 @@ def test_a_nested_call_behind_a_backlog_is_detected(client, name):
 
     with pytest.raises(NestedCall):
         run(main())
-
-
-@pytest.mark.usefixtures("small_sessions")
-def test_parked_calls_fail_over(node: NodeProcess, shared_node, name):
-    connection = hourly(name, 20)
-
-    async def main():
-        async with AsyncTurnstile([node.address, shared_node.address]) as client:
-            await client.throttle(connection, int, cost=20)
-            backlog = await start(client, connection, 20)
-            await until(lambda: len(labels(node.address, f"test/{name}")) == 9)
-            node.kill()
-            return await asyncio.gather(*backlog)
-
-    grants = run(main())
-    assert grants == sorted(grants)
 
 
 def test_max_waiting_bounds_the_calls_of_one_client_in_one_process(shared_node, client, name):

@@ -7,6 +7,7 @@ import json
 
 import pytest
 from harness import PATIENCE, wait_until
+from harness.mock_platform import Answer
 from urllib3 import Retry
 
 from turnstile import Connection, CostOverLimit, Credentials, Follow, NotNow, RateLimit, Reading
@@ -14,8 +15,7 @@ from turnstile._base.log import ClientLog
 from turnstile._sessions.session import Session
 from turnstile.testing import FakeTurnstile
 
-from .http_answers import Answer
-from .http_platform import LIBRARIES, hourly
+from .http_platform import LIBRARIES
 
 BUDGET = {"X-RateLimit-Limit": "500", "X-RateLimit-Remaining": "40", "X-RateLimit-Reset": "1800"}
 
@@ -33,11 +33,6 @@ def await_budget(node, name):
 
     found = wait_until(budget, what="a reading")
     return found["limit"], found["remaining"]
-
-
-def test_only_the_permit_of_a_following_limit_wants_readings(either, name):
-    assert either.acquire(following(name)).wants_readings
-    assert not either.acquire(hourly(name + "-plain")).wants_readings
 
 
 def test_a_following_limit_refuses_only_a_cost_above_up_to(either, name):

@@ -110,23 +110,6 @@ def test_a_job_waits_for_a_short_pause_and_raises_in_a_long_one(is_async: bool) 
     assert nightly(is_async, client=fake) == "skipped"
 
 
-@pytest.mark.long
-def test_a_scheduled_job_runs_once_per_period(client: Turnstile, name: str) -> None:
-    runs: list[int] = []
-
-    @throttle(name, every=1, client=client)
-    def job(number: int) -> None:
-        runs.append(number)
-
-    began = time.monotonic()
-    for number in range(3):
-        # Another worker starts the job a little later.
-        for late in (0, 0.2):
-            time.sleep(max(began + number + late - time.monotonic(), 0))
-            job(number)
-    assert runs == [0, 1, 2]
-
-
 @pytest.mark.parametrize(
     "every",
     ["1d", "24h", "1440m", "86400s", "86400000ms", "1.0d", DAY, float(DAY), timedelta(days=1)],

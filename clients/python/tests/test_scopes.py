@@ -6,6 +6,7 @@ import asyncio
 import pickle
 
 import pytest
+from harness.mock_platform import Answer
 
 from turnstile import (
     Connection,
@@ -21,7 +22,6 @@ from turnstile._jobs.job import Job, scoped
 from turnstile._jobs.scoping import JobScoping
 from turnstile.testing import FakeTurnstile
 
-from .http_answers import Answer
 from .http_platform import LIBRARIES
 
 HOUR = 3600

@@ -9,6 +9,7 @@ from functools import partial
 import httpx
 import pytest
 from harness import labels, wait_until
+from harness.mock_platform import Answer
 from opentelemetry import trace
 from opentelemetry.sdk.trace import TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
@@ -19,7 +20,6 @@ from turnstile.adaptors.httpx import ThrottlingClient
 from turnstile.adaptors.requests import ThrottlingSession
 from turnstile.testing import FakeTurnstile
 
-from .http_answers import Answer
 from .http_platform import hourly
 from .test_holds import places
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import socket
 import time
 from concurrent.futures import CancelledError
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
@@ -28,7 +28,6 @@ from .patience import restore_answer_timeout
 from .recorder import (
     CONNECTION,
     STREAM,
-    Recorder,
     answer,
     connected_protocol,
     details,
@@ -145,24 +144,6 @@ def test_a_node_has_failed_after_two_seconds_of_silence(monkeypatch: pytest.Monk
         assert link.check_liveness(now + 1) == link.check_liveness(now + 1.99) == now + 1 + 1
         with pytest.raises(NodeFailed, match="sent nothing for 2"):
             link.check_liveness(now + 1 + 1)
-
-
-def test_the_next_node_gets_pending_requests_in_order_with_their_ages() -> None:
-    protocol, _ = connected_protocol()
-    waiters = [PendingAcquire.of(CONNECTION) for _ in range(3)]
-    for index, pending in enumerate(waiters):
-        pending.began_at = waiters[0].began_at + index
-        protocol.acquire(pending)
-    protocol.disconnected("killed")
-    link = Recorder()
-    protocol.connected(cast("Link", link))
-    assert [request.acquire.request_id for request in link.sent] == [
-        pending.request_id for pending in waiters
-    ]
-    waited = [request.acquire.waited.ToNanoseconds() for request in link.sent]
-    # All ages are measured at the same time, so that their differences are exact.
-    assert waited == [waited[0], waited[0] - 1, waited[0] - 2]
-    assert waited[2] > 0
 
 
 def test_an_unavailable_owner_fails_only_its_own_requests() -> None:

@@ -33,8 +33,6 @@ from harness import (
     wait_until,
 )
 
-from .test_cluster import owner_of
-
 EXAMPLE = Path(__file__).parents[1] / "examples/task_queue.py"
 SECONDS, WINDOW = (60.0, 3.0) if IS_LONG else (4.0, 0.5)
 
@@ -177,7 +175,7 @@ def test_four_processes_start_a_function_once_per_window(shared_node: NodeProces
 
 
 def test_starts_stay_spaced_and_go_on_after_the_owner_is_killed(cluster: Cluster) -> None:
-    owner = owner_of(cluster, "function", "examples/sync-all")
+    owner = cluster.owner_node("function", "examples/sync-all")
     with start(cluster.addresses) as example:
         assert example.stdout is not None
         # The first byte belongs to the first start, or else to the report.
@@ -197,26 +195,3 @@ def test_starts_are_not_late_and_throttled_calls_are_quick(shared_node: NodeProc
     # 3 to 5 ms on an idle machine. On a busy one, each hop of a call can be delayed: to the
     # session's thread, to the node, and back.
     assert report["throttledSecondsP99"] < 0.02 + 4 * delay.seconds
-
-
-@pytest.mark.long
-def test_a_killed_owner_delays_no_start(cluster: Cluster) -> None:
-    began = time.monotonic()
-    owner = cluster.node_at(cluster.owner("function", "examples/sync-all"))
-    with start(cluster.addresses) as example:
-        assert example.stdout is not None
-        lines, commits, is_killed = [], [], False
-        with SchedulingDelay() as delay:
-            for line in example.stdout:
-                lines.append(line)
-                if not is_killed and time.monotonic() > began + SECONDS / 2:
-                    # Early in a window, so that the other nodes detect the failure before the next
-                    # start is due.
-                    time.sleep(WINDOW / 4)
-                    # Only the owner has measured the commits so far.
-                    commits.append(slowest_commit(owner.address))
-                    owner.kill()
-                    is_killed = True
-        assert is_killed
-        commits += [slowest_commit(node.address) for node in cluster.nodes if node is not owner]
-        check_report(lines, max(commits), delay)

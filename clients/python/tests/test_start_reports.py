@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import time
 from collections.abc import Callable
 from contextlib import suppress
@@ -82,31 +81,6 @@ def test_start_reports_fit_the_message_size_of_the_nodes() -> None:
     assert max(reported.ByteSize() for reported in link.sent) < 64 * 1024
 
 
-def test_a_short_call_reports_its_start_when_it_ends() -> None:
-    protocol, link = connected_protocol()
-    permit = acquire_permit(protocol, age=0.02, report_start=True)
-    link.take_kinds()
-    permit.start()
-    permit.done()
-    protocol.poll(protocol._stamped_at)
-    (ended,) = link.sent
-    assert 20 <= ended.done.started_age.ToNanoseconds() // MILLISECOND < 40
-
-
-def test_a_start_is_reported_at_the_end_if_no_request_waits() -> None:
-    protocol, link = connected_protocol()
-    permit = acquire_permit(protocol, age=0.02)
-    link.take_kinds()
-    permit.start()
-    time.sleep(0.03)
-    protocol.poll(protocol._stamped_at)
-    assert link.take_kinds() == []
-    permit.done()
-    (ended,) = link.sent
-    # The age at the start of the call, not at its end.
-    assert 20 <= ended.done.started_age.ToNanoseconds() // MILLISECOND < 45
-
-
 def test_a_call_without_a_reported_start_started_by_its_end() -> None:
     for age, is_reported in ((0.02, True), (0.07, False)):
         protocol, link = connected_protocol()
@@ -180,46 +154,6 @@ def start_call(protocol: SessionProtocol, **grant: Any) -> Permit:
     return permit
 
 
-def test_a_call_that_returns_in_time_is_reported_once_with_its_duration() -> None:
-    protocol, link = connected_protocol()
-    with start_call(protocol, report_within=30) as permit:
-        link.take_kinds()
-        protocol.poll(time.monotonic())
-        assert link.sent == []
-        age_at_return = permit._slot.grant.age_nanos()
-    protocol.poll(time.monotonic() + 31)
-    (ended,) = link.sent
-    reported = ended.done.started_age.ToNanoseconds() + ended.done.duration.ToNanoseconds()
-    assert age_at_return <= reported <= permit._slot.grant.age_nanos()
-
-
-@pytest.mark.parametrize("error", [OSError, asyncio.CancelledError])
-def test_a_failed_call_may_still_be_on_its_way(error: type[BaseException]) -> None:
-    protocol, link = connected_protocol()
-    with pytest.raises(error), start_call(protocol, report_within=30):
-        raise error
-    assert link.sent[-1].done.duration.ToSeconds() == 60
-
-
-def test_a_call_that_outlasts_report_within_is_reported_as_running() -> None:
-    protocol, link = connected_protocol()
-    with start_call(protocol, report_within=30):
-        link.take_kinds()
-        report_at = protocol.poll(time.monotonic())
-        assert report_at <= time.monotonic() + 30
-        protocol.poll(report_at)
-    started, ended = link.sent
-    assert [call.duration.ToSeconds() for call in started.started.calls] == [60]
-    assert not ended.done.HasField("duration")
-
-
-def test_without_report_within_the_start_is_reported_immediately() -> None:
-    protocol, link = connected_protocol()
-    with start_call(protocol):
-        protocol.poll(time.monotonic())
-        assert [call.HasField("duration") for call in link.sent[-1].started.calls] == [False]
-
-
 @pytest.mark.parametrize("is_started", [True, False])
 def test_the_end_of_a_block_reports_the_return_unless_it_raises(is_started: bool) -> None:
     protocol, link = connected_protocol()
@@ -264,14 +198,6 @@ def test_a_call_whose_end_was_not_seen_may_still_be_on_its_way() -> None:
     protocol, link = connected_protocol()
     start_call(protocol, report_within=30)
     assert link.sent[-1].done.duration.ToSeconds() == 60
-
-
-def test_a_long_call_is_reported_even_if_no_request_waited_at_its_grant() -> None:
-    protocol, link = connected_protocol()
-    with acquire_permit(protocol, report_within=30) as permit:
-        report_start(permit)
-        protocol.poll(time.monotonic() + 30)
-        assert [call.duration.ToSeconds() for call in link.sent[-1].started.calls] == [60]
 
 
 @pytest.mark.parametrize(("seconds", "may_start"), [(0, True), (31, False)])

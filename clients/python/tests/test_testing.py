@@ -49,17 +49,6 @@ def test_max_wait_timeout_and_cost_have_the_errors_of_the_nodes() -> None:
         fake.acquire(SLACK, cost=3)
 
 
-def test_returned_slots_and_unused_tokens_are_free_again() -> None:
-    fake = FakeTurnstile()
-    permit = fake.acquire(SLACK, cost=2)
-    permit.give_back()
-    assert fake.try_acquire(SLACK, cost=2) is not None
-    with fake.acquire(MODEL, tokens=900) as permit:
-        assert fake.try_acquire(MODEL, tokens=200) is None
-        assert permit.reconcile(100).refunded.tokens == 800
-    assert fake.try_acquire(MODEL, tokens=900) is not None
-
-
 def test_a_strict_reconcile_fails_without_a_current_estimate() -> None:
     fake = FakeTurnstile()
     # Units count for longer than tokens here.
@@ -120,18 +109,6 @@ def test_input_and_output_tokens_are_reconciled_separately() -> None:
     assert reconciled == Reconciled(
         refunded=TokenCount(input_tokens=3), overage=TokenCount(tokens=1, output_tokens=4)
     )
-
-
-def test_a_later_shorter_limit_does_not_drop_earlier_charges() -> None:
-    fake = FakeTurnstile()
-    hourly, often = (
-        Connection("slack", "both", rate_limit=limit)
-        for limit in (RateLimit(2, 3600), RateLimit(5, 1))
-    )
-    fake.acquire(hourly).done()
-    fake.clock.advance(2)
-    fake.acquire(often).done()
-    assert fake.try_acquire(hourly) is None
 
 
 def test_the_fake_can_be_unreachable() -> None:

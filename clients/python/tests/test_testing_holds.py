@@ -39,14 +39,6 @@ def fake():
     return FakeTurnstile()
 
 
-def test_a_living_holder_keeps_its_place(fake):
-    with fake.acquire(ONE, cost=5) as permit:
-        fake.clock.advance(86400)
-        assert (fake.try_acquire(ONE), fake.in_flight, permit.hold.is_lost) == (None, 1, False)
-    assert fake.try_throttle(ONE, lambda: "free") == "free"
-    assert fake.in_flight == 0
-
-
 def test_a_wait_that_times_out_notices_a_change_while_it_takes_the_lock_again():
     class ContendedLock(threading._PyRLock):
         def _acquire_restore(self, state):

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import asyncio
 import pickle
 import time
-from typing import Any, cast
+from typing import Any
 
 import pytest
 
@@ -21,11 +20,9 @@ from turnstile import (
     Turnstile,
     Unavailable,
 )
-from turnstile._wire.link import Link
 from turnstile._wire.pending import PendingAcquire
-from turnstile.v1 import throttle_pb2 as v1
 
-from .recorder import CONNECTION, Recorder, answer, connected_protocol, settled
+from .recorder import CONNECTION, connected_protocol, settled
 
 WINDOW = 1000
 
@@ -75,19 +72,6 @@ def test_wrong_options_are_refused(options: dict[str, Any], message: str) -> Non
         PendingAcquire.of(CONNECTION, **options)
 
 
-def test_after_a_failover_a_request_has_its_ticket_and_the_rest_of_its_time() -> None:
-    protocol, _ = connected_protocol()
-    pending = PendingAcquire.of(CONNECTION, defer_after=100, ticket="place")
-    pending.began_at -= 40 * 10**9
-    protocol.acquire(pending)
-    protocol.disconnected("killed")
-    link = Recorder()
-    protocol.connected(cast("Link", link))
-    sent = link.sent[0].acquire
-    assert sent.ticket == "place"
-    assert 0 < sent.defer_after.ToSeconds() <= 60
-
-
 def test_without_a_node_a_request_fails_five_seconds_after_defer_after() -> None:
     protocol, _ = connected_protocol()
     pending = PendingAcquire.of(CONNECTION, defer_after=100)
@@ -98,16 +82,6 @@ def test_without_a_node_a_request_fails_five_seconds_after_defer_after() -> None
     protocol.poll(time.monotonic() + 106)
     with pytest.raises(Unavailable):
         settled(pending.answer)
-
-
-def test_an_answer_without_a_ticket_is_no_deferral() -> None:
-    protocol, _ = connected_protocol()
-    pending = PendingAcquire.of(CONNECTION, defer_after=1)
-    protocol.acquire(pending)
-    answer(protocol, pending, throttled=v1.Throttled(retry_after={}))
-    with pytest.raises(NotNow) as refused:
-        settled(pending.answer)
-    assert refused.type is NotNow
 
 
 def is_granted(client: Turnstile, connection: Connection, **options: Any) -> bool:
@@ -132,32 +106,6 @@ def test_pace_delays_only_calls_that_are_not_urgent(client: Turnstile, name: str
     connection = Connection("test", name, rate_limit=limit)
     calls = [is_granted(client, connection, niceness=each) for each in (1, 1, 0)]
     assert calls == [True, False, True]
-
-
-@pytest.mark.parametrize("is_async", [False, True])
-def test_a_ticket_keeps_the_place_of_a_call(client: Turnstile, name: str, is_async: bool) -> None:
-    connection = Connection("test", name, rate_limit=RateLimit(1, WINDOW))
-
-    def call(ticket: str | None = None) -> str:
-        if not is_async:
-            return client.throttle(connection, lambda: "response", defer_after=60, ticket=ticket)
-        return asyncio.run(
-            client.aio.throttle(
-                connection, lambda: asyncio.sleep(0, "response"), defer_after=60, ticket=ticket
-            )
-        )
-
-    def defer(ticket: str | None = None) -> Deferred:
-        with pytest.raises(Deferred) as deferred:
-            call(ticket)
-        return deferred.value
-
-    blocker = client.acquire(connection)
-    first, second = defer(), defer()
-    turns = [first, second, defer(second.ticket), defer(first.ticket)]
-    assert [round(each.retry_after / WINDOW) for each in turns] == [1, 2, 2, 1]
-    blocker.give_back()
-    assert call(first.ticket) == "response"
 
 
 def test_a_shorter_timeout_applies_instead_of_defer_after(client: Turnstile, name: str) -> None:

@@ -14,23 +14,6 @@ from turnstile._wire.pending import UnaryCall
 from .recorder import STREAM, Recorder, connected_protocol, details
 
 
-def test_the_node_limits_the_number_of_concurrent_calls() -> None:
-    protocol, link = connected_protocol()
-    calls = [UnaryCall("Reconcile", b"", time.monotonic() + 10) for _ in range(3)]
-    link.max_calls = 2
-    for call in calls:
-        protocol.call(call)
-    # The node's limit is not known before it has accepted the session.
-    assert link.calls == []
-    protocol.handle(Opened(STREAM))
-    assert link.calls == [3, 5]
-    link.max_calls = 3
-    protocol.handle(Message(3, b"answer"))
-    protocol.handle(Ended(3, 0, "", b""))
-    assert link.calls == [3, 5, 7]
-    assert [call.future.done() for call in calls] == [True, False, False]
-
-
 def test_an_answered_call_is_not_sent_again_if_its_stream_never_ended() -> None:
     protocol, link = connected_protocol()
     link.max_calls = 2

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 
-import { AllocationClient, ClosedError, SupersededError } from "../src/index.js";
+import { AllocationClient, ClosedError } from "../src/index.js";
 import { startNode, type TestNode } from "./support/processes.js";
 
 function start(t: TestContext, node: TestNode, clientId: string): AllocationClient {
@@ -40,24 +40,6 @@ test("a client spends its share in order", async (t) => {
   const waiting = assert.rejects(api.acquire(100), ClosedError);
   await client.stop();
   await waiting;
-});
-
-test("the older of two clients with one id learns why", async (t) => {
-  const node = await startNode(t);
-  await setRate(node, 100);
-  const older = start(t, node, "worker");
-  await older.resource("api").acquire();
-  const newer = start(t, node, "worker");
-  // The older run still has the share.
-  newer.resource("other");
-  const learns = async (): Promise<void> => {
-    for (let number = 0; ; number += 1) {
-      // A new resource is asked for at once.
-      const other = older.resource(`other-${number}`);
-      await Promise.race([other.acquire(), new Promise((resolve) => setTimeout(resolve, 50))]);
-    }
-  };
-  await assert.rejects(learns(), SupersededError);
 });
 
 test("an id that is too long is refused", () => {

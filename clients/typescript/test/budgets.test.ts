@@ -6,7 +6,7 @@ import { NotNowError, type AnyConnection } from "../src/index.js";
 import { NodeChannel } from "../src/session/node_channel.js";
 import { budget, following, having, observe } from "./support/budgets.js";
 import { client, keepSessionsOpen } from "./support/client.js";
-import { hourly, LIBRARIES, startPlatform } from "./support/http_platform.js";
+import { LIBRARIES, startPlatform } from "./support/http_platform.js";
 import { kill, PATIENCE_MS, sessionsOf, startNode, until } from "./support/processes.js";
 
 interface Budget {
@@ -85,13 +85,6 @@ test("limits follow their platform at a node", async (suite) => {
     observe(permit, { status: -1, headers: { "x-ratelimit-limit": "\ud800" }, readings });
     observe(await turnstile.acquire(one), { headers: budget(30, 20) });
     assert.equal((await budgetOf(one)).limit, 30);
-  });
-
-  await suite.test("only a grant with a following limit wants readings", async (t) => {
-    const turnstile = client(t, node.address);
-    const quota = having({ requestCount: 5, per: "month", follow: {} });
-    const permits = [await turnstile.acquire(hourly()), await turnstile.acquire(quota)];
-    assert.deepEqual([permits[0]?.wantsReadings, permits[1]?.wantsReadings], [false, true]);
   });
 
   await suite.test("a report without a node is tried once, and fails nothing", async (t) => {

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { ClosedError, type ConnectionWithLimit } from "../src/index.js";
 import { client, connection } from "./support/client.js";
 import type { Closing } from "./support/closing_process.js";
-import { kill, sessionsOf, start, startNode, until } from "./support/processes.js";
+import { start, startNode, until } from "./support/processes.js";
 
 const CLOSING_PROCESS = fileURLToPath(new URL("./support/closing_process.js", import.meta.url));
 
@@ -20,19 +20,6 @@ test("close waits until the node has received all messages", async (t) => {
       await until("the slot is free", async () => (await other.tryAcquire(one)) !== null);
     });
   }
-});
-
-test("a permit of a dead node is given back at the next node before close", async (t) => {
-  const [first, second] = await Promise.all([startNode(t), startNode(t)]);
-  const turnstile = client(t, first.address, second.address);
-  const permit = await turnstile.acquire(connection(1, 60));
-  await until("its session has ended", async () => (await sessionsOf(first.address)) === 0);
-  await kill(first.child, "SIGKILL");
-  // The next node does not know the permit, but it answers.
-  const returned = permit.giveBack();
-  await turnstile.close();
-  await returned;
-  await assert.rejects(turnstile.acquire(connection(1, 60)), ClosedError);
 });
 
 test("giveBack fails again after a failure", async (t) => {

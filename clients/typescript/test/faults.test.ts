@@ -1,37 +1,25 @@
 /** Nodes that answer with errors, in contrast to nodes that are unreachable. */
 import assert from "node:assert/strict";
-import { constants, type OutgoingHttpHeaders } from "node:http2";
+import { type OutgoingHttpHeaders } from "node:http2";
 import { test, type TestContext } from "node:test";
 
 import { NodeFault, NodeFaults } from "../src/wire/faults.js";
 import {
   AllocationClient,
-  DeadlineExceededError,
   RequestIdReusedError,
   throttledFetch,
   type Turnstile,
 } from "../src/index.js";
-import { acquireOf, fail, grant } from "./support/answers.js";
+import { fail, grant } from "./support/answers.js";
 import { client, connection } from "./support/client.js";
 import { simulateTime } from "./support/clock.js";
-import { impatiently } from "./support/patience.js";
 import { until } from "./support/processes.js";
 import { startProxy } from "./support/proxy.js";
-import {
-  deadAddress,
-  endWith,
-  GRPC_HEADERS,
-  respondWith,
-  startHttp2Server,
-  startWebServer,
-} from "./support/raw_servers.js";
-import { startScriptedNode, type Respond } from "./support/scripted_node.js";
+import { endWith, respondWith, startHttp2Server, startWebServer } from "./support/raw_servers.js";
+import { startScriptedNode } from "./support/scripted_node.js";
 import "./support/mockable_clock.js";
 
 type Start = (t: TestContext) => Promise<string>;
-
-/** A text of five bytes in field 1, of which four are missing. */
-const TRUNCATED = Uint8Array.of(0x0a, 5, 0x61);
 
 const ending =
   (code: number): Start =>
@@ -41,70 +29,18 @@ const ending =
     });
 
 const responding =
-  (headers: OutgoingHttpHeaders, body?: string): Start =>
+  (headers: OutgoingHttpHeaders): Start =>
   (t) =>
     startHttp2Server(t, (stream) => {
-      respondWith(stream, headers, body);
+      respondWith(stream, headers);
     });
 
-const answering =
-  (response: (requestId: string) => Parameters<Respond>[0]): Start =>
-  (t) =>
-    startScriptedNode(t, (request, respond) => {
-      if (request.message.case !== "cancel") respond(response(acquireOf(request).requestId));
-    });
-
+/** Faults that the clients treat differently. The conformance cases have the others. */
 const FAULTY = {
-  "OK too early": ending(0),
-  UNKNOWN: ending(2),
   INVALID_ARGUMENT: ending(3),
-  INTERNAL: ending(13),
-  PERMISSION_DENIED: responding({ "grpc-status": "7" }),
-  UNIMPLEMENTED: responding({ "grpc-status": "12" }),
-  UNAUTHENTICATED: responding({ "grpc-status": "16" }),
   "no status": responding({}),
-  "HTTP 404": responding({ ":status": 404 }),
-  "a web page": responding({ "content-type": "text/html" }, "<html>"),
   "a malformed node id": responding({ "turnstile-node": "x" }),
-  "a compressed message": responding({}, "\x01\0\0\0\0"),
-  "HTTP/1": (t) => startWebServer(t, () => [200, ""]),
-  "a malformed message": answering(() => TRUNCATED),
-  "an answer for another id": answering(() => ({
-    requestId: "other",
-    message: { case: "throttled", value: {} },
-  })),
-  "an error without an id": answering(() => ({ message: { case: "failed", value: { code: 3 } } })),
-  "an empty grant": answering((requestId) => ({
-    requestId,
-    message: { case: "granted", value: {} },
-  })),
-  "an answer of another kind": answering((requestId) => ({
-    requestId,
-    message: { case: "ended", value: {} },
-  })),
 } satisfies Record<string, Start>;
-
-const cutting =
-  (cut: Parameters<typeof startHttp2Server>[1]): Start =>
-  (t) =>
-    startHttp2Server(t, (stream, socket) => {
-      stream.respond(GRPC_HEADERS, { waitForTrailers: true });
-      stream.once("data", () => {
-        cut(stream, socket);
-      });
-    });
-
-const UNREACHABLE: Record<string, Start> = {
-  CANCELLED: ending(1),
-  DEADLINE_EXCEEDED: ending(4),
-  UNAVAILABLE: ending(14),
-  "HTTP 502": responding({ ":status": 502, "content-type": "text/html" }, "<html>"),
-  "HTTP 503": responding({ ":status": 503, "content-type": "text/html" }, "<html>"),
-  "a refused connection": deadAddress,
-  "a closed connection": cutting((_stream, socket) => socket.destroy()),
-  "a reset stream": cutting((stream) => stream.destroy(new Error("scripted"))),
-  GOAWAY: cutting((stream) => stream.session?.destroy(undefined, constants.NGHTTP2_NO_ERROR)),
-};
 
 const startSound: Start = (t) =>
   startScriptedNode(t, (request, respond) => {
@@ -117,8 +53,8 @@ async function tryOpen(turnstile: Turnstile): Promise<string | null> {
   return await turnstile.tryThrottle(connection(1, 1), call, { onUnreachable: "open" });
 }
 
-async function wait(turnstile: Turnstile, timeoutSeconds = 60): Promise<string> {
-  return await turnstile.throttle(connection(1, 1), () => "granted", { timeoutSeconds });
+async function wait(turnstile: Turnstile): Promise<string> {
+  return await turnstile.throttle(connection(1, 1), () => "granted", { timeoutSeconds: 60 });
 }
 
 function faultOf(address: string): object {
@@ -135,57 +71,17 @@ for (const [kind, start] of Object.entries(FAULTY)) {
   });
 }
 
-test(
-  "an unreachable node lets tries run and other calls wait",
-  { concurrency: true },
-  async (t) => {
-    const cases = Object.entries(UNREACHABLE).map(([kind, start]) =>
-      t.test(kind, async (t) => {
-        const lost = await start(t);
-        const turnstile = client(t, lost);
-        const waited = assert.rejects(wait(turnstile, 1), DeadlineExceededError);
-        assert.equal(await impatiently(() => tryOpen(turnstile)), "unthrottled");
-        await waited;
-        assert.equal(await wait(client(t, lost, await startSound(t))), "granted");
-      }),
-    );
-    await Promise.all(cases);
-  },
-);
-
 test("adaptors reject with the code and the message of a fault", async (t) => {
   const bad = await FAULTY.INVALID_ARGUMENT(t);
   const fetch = throttledFetch(client(t, bad), connection(1, 1));
   await assert.rejects(fetch(`http://${bad}/`), { code: "INVALID_ARGUMENT", message: /scripted/ });
 });
 
-test("one faulty node among dead ones is not an unreachable cluster", async (t) => {
-  const [bad, dead] = [await FAULTY.INTERNAL(t), await deadAddress()];
-  for (const turnstile of [client(t, bad, dead), client(t, dead, bad)]) {
-    await assert.rejects(tryOpen(turnstile), faultOf(bad));
-    await assert.rejects(wait(turnstile), faultOf(bad));
-  }
-});
-
 test("one faulty node among silent ones is not an unreachable cluster", async (t) => {
   const runTime = simulateTime(t);
-  const [bad, silent] = [await FAULTY.INTERNAL(t), await startProxy(t, await startSound(t))];
+  const [bad, silent] = [await ending(13)(t), await startProxy(t, await startSound(t))];
   silent.mute();
   await runTime(assert.rejects(tryOpen(client(t, bad, silent.address)), faultOf(bad)));
-});
-
-test("a proxy may report a killed node as INTERNAL", async (t) => {
-  const runTime = simulateTime(t);
-  let sessions = 0;
-  const proxy = await startHttp2Server(t, (stream) => {
-    sessions += 1;
-    endWith(stream, sessions === 1 ? 13 : 14);
-  });
-  const turnstile = client(t, proxy);
-  const waited = assert.rejects(wait(turnstile, 1), DeadlineExceededError);
-  const tried = tryOpen(turnstile);
-  await runTime(Promise.all([tried, waited]));
-  assert.equal(await tried, "unthrottled");
 });
 
 test("only a certain fault is confirmed at the end of a long session", (t) => {

@@ -15,8 +15,3 @@ test("messages are read from chunks of any size", () => {
     assert.deepEqual(found, messages);
   }
 });
-
-test("compressed and oversized messages are refused", () => {
-  assert.throws(() => new FrameReader().read(Buffer.from([1, 0, 0, 0, 1, 0])), RangeError);
-  assert.throws(() => new FrameReader().read(Buffer.from([0, 255, 0, 0, 0])), RangeError);
-});

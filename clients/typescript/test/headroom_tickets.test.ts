@@ -10,7 +10,7 @@ import {
   type Turnstile,
 } from "../src/index.js";
 import { client, connection } from "./support/client.js";
-import { startNode, until, waitersOf } from "./support/processes.js";
+import { startNode } from "./support/processes.js";
 
 const HOUR = 3600;
 
@@ -51,30 +51,6 @@ test("the word headroom keeps a tenth for urgent requests", async (t) => {
   const paced = turnstile.acquire(slack, { niceness: 1, maxWaitSeconds: 10 });
   await assert.rejects(paced, NotNowError);
   await turnstile.acquire(slack, { cost: 6 });
-});
-
-test("a cost that only fits in the reserve is refused", async (t) => {
-  const turnstile = client(t, (await startNode(t)).address);
-  const rateLimit = { requestCount: 3, windowSeconds: HOUR, headroom: { reserve: 1 } };
-  const request = turnstile.acquire({ ...connection(1, 1, 1), rateLimit }, { cost: 3 });
-  await assert.rejects(request, { reason: "COST_OVER_LIMIT", message: /reserve/ });
-});
-
-test("a deferred request gets its own time, and its place at another client", async (t) => {
-  const { address } = await startNode(t);
-  const [turnstile, other] = [client(t, address), client(t, address)];
-  const slack = connection(1, HOUR);
-  const held = await turnstile.acquire(slack);
-  const [first, second] = [await defer(turnstile, slack), await defer(turnstile, slack)];
-  assert.deepEqual(
-    [first, second].map(({ retryAfterSeconds }) => Math.round(retryAfterSeconds / HOUR)),
-    [1, 2],
-  );
-  const newer = other.throttle(slack, () => "newer");
-  const returned = other.throttle(slack, () => "returned", { ticket: first.ticket });
-  await until("both wait", async () => (await waitersOf(address, slack)) === 2);
-  await held.giveBack();
-  assert.equal(await Promise.race([newer, returned]), "returned");
 });
 
 test("a ticket that is damaged or for another connection is refused", async (t) => {

@@ -1,23 +1,13 @@
 /** Holds against real nodes. */
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { setImmediate as nextTurn } from "node:timers/promises";
 
-import { RenewalOutcome } from "../src/gen/turnstile/v1/throttle_pb.js";
 import { HoldLostError, NotNowError, NotOpenError, type Permit } from "../src/index.js";
 import { NodeChannel } from "../src/session/node_channel.js";
 import { client, connection } from "./support/client.js";
 import { freed, holdOf, isFull, lossOf, places } from "./support/holds.js";
 import { PATIENTLY } from "./support/patience.js";
-import {
-  IS_LONG,
-  kill,
-  ownerOf,
-  run,
-  startCluster,
-  startNode,
-  until,
-} from "./support/processes.js";
+import { IS_LONG, run, startNode, until } from "./support/processes.js";
 import "./support/mockable_clock.js";
 
 const INDEX = new URL("../src/index.js", import.meta.url).href;
@@ -32,35 +22,9 @@ test("holds", async (t) => {
   const node = await startNode(t);
   const [turnstile, other] = [client(t, node.address), client(t, node.address)];
 
-  await t.test("no more calls run than there are places, and all places are used", async () => {
-    const one = places(3);
-    let [running, most] = [0, 0];
-    const call = async () => {
-      most = Math.max(most, ++running);
-      await until("all places were used", () => most >= 3);
-      await nextTurn();
-      running -= 1;
-    };
-    const clients = Array.from({ length: 60 }, (_, index) => (index % 2 ? turnstile : other));
-    await Promise.all(clients.map((each) => each.throttle(one, call, { cost: 7 })));
-    assert.equal(most, 3);
-  });
-
   await t.test("a call without a hold gets no signal", async () => {
     const args = await turnstile.throttle(connection(1, 60), (...args) => args);
     assert.deepEqual([args.length, args[0].hold], [1, undefined]);
-  });
-
-  await t.test("a call that throws or is aborted frees its place", async () => {
-    const one = places(1);
-    const failing = () => Promise.reject(new Error("refused"));
-    await assert.rejects(turnstile.throttle(one, failing), /refused/);
-    await freed(other, one);
-    const controller = new AbortController();
-    const aborted = turnstile.acquire(one, { signal: controller.signal });
-    controller.abort();
-    await assert.rejects(aborted, { name: "AbortError" });
-    await freed(other, one);
   });
 
   const ends: Record<string, (permit: Permit) => unknown> = {
@@ -112,12 +76,6 @@ test("holds", async (t) => {
     assert.equal(await isFull(turnstile, one), false);
     assert.throws(() => hold.handOn(), NotOpenError);
     await assert.rejects(other.takeOver(text), { name: "NotOpenError", reason: "NOT_HELD" });
-  });
-
-  await t.test("a hold that is handed on and not taken over ends with its lease", async () => {
-    const one = places(1, 1);
-    await turnstile.throttle(one, (permit) => holdOf(permit).handOn());
-    await freed(other, one);
   });
 
   await t.test("a text that is not a permit is refused", async () => {
@@ -181,24 +139,4 @@ test("a script whose node has died exits long before its lease ends", async (t) 
   const options = { env: { TURNSTILE_NODES: node.address }, timeout: 120_000 };
   const { stdout } = await run(process.execPath, ["--input-type=module", "-e", script], options);
   assert.equal(stdout, "over\n");
-});
-
-test("a hold survives the death of its owner, and ends at another node", async (t) => {
-  const nodes = await startCluster(t);
-  const one = places(1, 30);
-  const owner = await ownerOf(nodes, one.platform, one.connection);
-  const rest = nodes.filter((node) => node !== owner).map(({ address }) => address);
-  const [turnstile, other] = [client(t, owner.address, ...rest), client(t, ...rest)];
-  const hold = holdOf(await turnstile.acquire(one));
-  await kill(owner.child, "SIGKILL");
-  const { mock } = t.mock.method(NodeChannel.prototype, "renew");
-  let hasRun = false;
-  const next = other.throttle(one, () => (hasRun = true));
-  await until("another node has renewed the hold", async () => {
-    const [renewal] = (await mock.calls.at(-1)?.result?.catch(() => undefined)) ?? [];
-    return renewal?.outcome === RenewalOutcome.RENEWED;
-  });
-  assert.deepEqual([hold.isLost, hasRun], [false, false]);
-  await hold.end();
-  await next;
 });

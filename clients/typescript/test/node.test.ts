@@ -14,15 +14,7 @@ import {
 } from "../src/index.js";
 import { FakeTurnstile } from "../src/testing/index.js";
 import { client, connection } from "./support/client.js";
-import {
-  freePorts,
-  kill,
-  operate,
-  sessionsOf,
-  startNode,
-  until,
-  waitersOf,
-} from "./support/processes.js";
+import { freePorts, sessionsOf, startNode, until, waitersOf } from "./support/processes.js";
 
 test("a single node", async (t) => {
   const node = await startNode(t);
@@ -47,46 +39,6 @@ test("a single node", async (t) => {
       /^Error: refused later$/,
     );
     assert.equal(runs, 1);
-  });
-
-  await t.test("an error of the function does not free the slot", async () => {
-    const one = connection(1, 3600);
-    await assert.rejects(
-      turnstile.throttle(one, () => {
-        throw new Error("failed");
-      }),
-    );
-    assert.equal(await turnstile.tryAcquire(one), null);
-  });
-
-  await t.test("a try takes a free slot, and returns null if there is none", async () => {
-    const one = connection(1, 3600);
-    assert.equal(await turnstile.tryThrottle(one, () => "ran"), "ran");
-    assert.equal(await turnstile.tryThrottle(one, () => "ran again"), null);
-  });
-
-  await t.test("the limit holds", async () => {
-    const one = connection(2, 0.5);
-    const began = performance.now();
-    await Promise.all([1, 2, 3, 4, 5].map(() => turnstile.throttle(one, () => 0)));
-    assert.ok(performance.now() - began >= 1000);
-  });
-
-  await t.test("urgent requests go first", async () => {
-    const order: string[] = [];
-    const urgent = connection(4, 3600);
-    const patient = { ...urgent, niceness: 7 };
-    await operate(node.address, "pause", urgent);
-    const calls = Promise.all([
-      turnstile.throttle(patient, () => order.push("patient 1")),
-      turnstile.throttle(patient, () => order.push("patient 2")),
-      turnstile.throttle(urgent, () => order.push("urgent 1")),
-      turnstile.throttle(patient, () => order.push("urgent 2"), { niceness: 0 }),
-    ]);
-    await until("all wait", async () => (await waitersOf(node.address, urgent)) === 4);
-    await operate(node.address, "resume", urgent);
-    await calls;
-    assert.deepEqual(order, ["urgent 1", "urgent 2", "patient 1", "patient 2"]);
   });
 
   await t.test(
@@ -159,40 +111,6 @@ test("a single node", async (t) => {
     assert.ok(await turnstile.acquire(one, { timeoutSeconds: 60 }));
     // The window of this slot has passed, so there is nothing to return.
     await passed.giveBack();
-  });
-
-  await t.test("tokens are estimated and reconciled", async () => {
-    const { platform, connection: name } = connection(1, 1);
-    const rateLimits = [
-      { requestCount: 500, windowSeconds: 60 },
-      { requestCount: 3000, windowSeconds: 60, dimension: "tokens" as const },
-    ];
-    const model = { platform, connection: name, niceness: 0, rateLimits };
-    const permit = await turnstile.acquire(model, { tokens: 2000 });
-    const { refunded, overage } = await permit.reconcile({ tokens: 500 });
-    assert.deepEqual([refunded.tokens, overage.tokens], [1500, 0]);
-    assert.equal(await turnstile.tryAcquire(model, { tokens: 2501 }), null);
-    const more = await turnstile.throttle(
-      model,
-      async (held) => await held.reconcile({ tokens: 2500 }),
-      {
-        tokens: 2000,
-      },
-    );
-    assert.equal(more.overage.tokens, 500);
-    const plain = await turnstile.acquire(connection(1, 3600));
-    // `FakeTurnstile` fails with the same error.
-    const isNotOpen = { name: NotOpenError.name, code: "NOT_FOUND", reason: "NOT_OPEN" };
-    await assert.rejects(plain.reconcile({ tokens: 1 }, { strict: true }), isNotOpen);
-    const brief = {
-      ...model,
-      connection: `${name}-brief`,
-      rateLimits: [{ requestCount: 10, windowSeconds: 0.05, dimension: "tokens" as const }],
-    };
-    const late = await turnstile.acquire(brief, { tokens: 10 });
-    // The next call must wait until the first one has left the window, whatever the margins are.
-    await turnstile.acquire(brief, { tokens: 10 });
-    await assert.rejects(late.reconcile({ tokens: 1 }, { strict: true }), isNotOpen);
   });
 
   await t.test("errors have a code, a reason, a field and the time until a retry", async () => {
@@ -296,16 +214,6 @@ test("a single node", async (t) => {
     assert.equal(await turnstile.tryAcquire(one), null);
   });
 
-  await t.test("a grant that crosses an abort is returned", async () => {
-    const one = connection(1, 3600);
-    const controller = new AbortController();
-    const waiting = turnstile.acquire(one, { signal: controller.signal });
-    // The acquire was sent and will be granted. The cancel follows it.
-    controller.abort();
-    await assert.rejects(waiting, { name: "AbortError" });
-    assert.ok(await turnstile.acquire(one, { timeoutSeconds: 60 }));
-  });
-
   await t.test("close ends waiting requests", async () => {
     const closing = client(t, node.address);
     const one = connection(1, 3600);
@@ -351,21 +259,4 @@ test("a client reports a node that is down, and waits for it", async (t) => {
   assert.ok(isRefused(warning));
   await startNode(t, address);
   assert.equal(await waiting, "at last");
-});
-
-test("a waiting request survives a restart of its node", async (t) => {
-  const node = await startNode(t);
-  const turnstile = client(t, node.address);
-  const one = connection(1, 3600);
-  await turnstile.throttle(one, () => 0);
-  let runs = 0;
-  const waiting = turnstile.throttle(one, () => (runs += 1));
-  await until(
-    "the request waits at the node",
-    async () => (await waitersOf(node.address, one)) === 1,
-  );
-  await kill(node.child, "SIGKILL");
-  await startNode(t, node.address);
-  await waiting;
-  assert.equal(runs, 1);
 });

@@ -7,6 +7,7 @@ import { delimiter, join, resolve } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 
+import { listen } from "./support/listen.js";
 import {
   TURNSTILE,
   environment,
@@ -62,12 +63,8 @@ test("the package installs into an empty project, and the READMEs' programs run"
     const platforms = createServer((request, response) => {
       called.push(request.url ?? "");
       response.setHeader("content-type", "application/json").end("{}");
-    }).listen(0, "127.0.0.1");
-    t.after(() => {
-      platforms.close().closeAllConnections();
     });
-    await once(platforms, "listening");
-    const { port } = platforms.address() as AddressInfo;
+    const port = await listen(t, platforms);
     // The program of the README, with a local server instead of the platforms.
     const workers = (await example("workers.ts")).replaceAll(
       /"https:\/\/([\w.]+)\//g,

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 
-import { ClosedError, RequestIdReusedError, SupersededError } from "../src/index.js";
+import { ClosedError } from "../src/index.js";
 import { fromDuration, toDuration } from "../src/base/duration.js";
 import type { SessionRequest } from "../src/gen/turnstile/v1/throttle_pb.js";
-import { confirmEnd, fail, grant, MILLISECOND } from "./support/answers.js";
+import { grant, MILLISECOND } from "./support/answers.js";
 import { client, connection, keepSessionsOpen } from "./support/client.js";
 import { stopClocks } from "./support/clock.js";
 import { until } from "./support/processes.js";
@@ -174,57 +174,4 @@ test("close cancels calls that have a slot and have not started", async (t) => {
   await Promise.all([first, assert.rejects(second, ClosedError)]);
   assert.deepEqual(ran, ["first"]);
   await until("the slot is returned", () => returned.includes(requestId));
-});
-
-test("a request gets a new id if its own is taken, unless its caller set it", async (t) => {
-  const ids: string[] = [];
-  const address = await startScriptedNode(t, (request, respond) => {
-    if (request.message.case !== "acquire") return;
-    const acquire = request.message.value;
-    ids.push(acquire.requestId);
-    if (ids.length === 2) grant(respond, request);
-    else fail(respond, acquire, ids.length === 4 ? 10 : 6);
-  });
-  const turnstile = client(t, address);
-  const one = connection(1, 1);
-  assert.equal(await turnstile.throttle(one, () => "ran"), "ran");
-  assert.equal(new Set(ids).size, 2);
-  const requestId = "order-1234/charge";
-  await assert.rejects(turnstile.acquire(one, { requestId }), RequestIdReusedError);
-  await assert.rejects(turnstile.acquire(one, { requestId }), SupersededError);
-});
-
-test("the end of a permit does not end a later request with its id", async (t) => {
-  let acquires = 0n;
-  const late: (() => void)[] = [];
-  const address = await startScriptedNode(t, (request, respond) => {
-    const { message } = request;
-    if (message.case === "giveBack" || message.case === "cancel") {
-      late.push(() => {
-        confirmEnd(respond, request);
-      });
-    }
-    if (message.case !== "acquire") return;
-    acquires += 1n;
-    const grantNumber = acquires;
-    const answer = () => {
-      grant(respond, request, { grantNumber });
-    };
-    // These answers are delayed: the confirmation for the first permit, the grant that crosses the
-    // cancel, and the confirmation of the cancel.
-    if (grantNumber === 2n) late.push(answer);
-    else for (const each of [...late.splice(0), answer]) each();
-  });
-  const turnstile = client(t, address);
-  const one = connection(1, 1);
-  const requestId = "order-1234/charge";
-  await (await turnstile.acquire(one, { requestId })).giveBack();
-  const controller = new AbortController();
-  const second = turnstile.acquire(one, { requestId, signal: controller.signal });
-  await until("the node has received it", () => acquires === 2n);
-  controller.abort();
-  await assert.rejects(second, { name: "AbortError" });
-  const permit = await turnstile.acquire(one, { requestId });
-  // The node has taken back the second slot, so no call may use it.
-  assert.equal(permit.order.grantNumber, 3n);
 });

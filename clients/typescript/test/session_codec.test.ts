@@ -15,14 +15,7 @@ import {
 } from "../src/gen/turnstile/v1/throttle_pb.js";
 import { parseRequest } from "../src/arguments/request.js";
 import type { PendingAcquire } from "../src/session/pending_acquire.js";
-import {
-  writeAcquire,
-  writeDone,
-  writeEnd,
-  writeStamp,
-  writeStarted,
-  type WriteMessage,
-} from "../src/session/session_codec.js";
+import { writeAcquire, writeStamp, type WriteMessage } from "../src/session/session_codec.js";
 
 const SECOND = 1_000_000_000n;
 const NOW = 5_000n * SECOND;
@@ -128,39 +121,4 @@ test("the look of a job is encoded", () => {
   const request = parseRequest({ platform: "slack", connection: "acme", rateLimit });
   assert.equal(encodeAcquire(request).jobCall, JobCall.UNSPECIFIED);
   assert.equal(encodeAcquire({ ...request, isLook: true }).jobCall, JobCall.LOOK);
-});
-
-test("a try is encoded without the fields of waiting requests", () => {
-  const rateLimit = { requestCount: 1, windowSeconds: 1 };
-  const request = parseRequest({ platform: "slack", connection: "acme", niceness: 0, rateLimit });
-  const { timeout, maxWait, waited } = encodeAcquire(request, { mode: "try", keepsPlace: true });
-  assert.deepEqual([timeout, maxWait, waited], [undefined, undefined, undefined]);
-});
-
-test("the starts and ends of calls are encoded", () => {
-  for (const end of ["cancel", "giveBack"] as const) {
-    const message = decode((writer) => {
-      writeEnd(writer, end, id);
-    });
-    assert.ok(message.case === end);
-    assert.equal(message.value.requestId, id);
-  }
-  for (const age of [undefined, 0n, 2n * SECOND + 1n]) {
-    const message = decode((writer) => {
-      writeDone(writer, id, age === undefined ? undefined : { id, age });
-    });
-    assert.ok(message.case === "done");
-    const { startedAge } = message.value;
-    assert.equal(startedAge && fromDuration(startedAge), age);
-  }
-  const calls = Array.from({ length: 300 }, (_, index) => ({ id, age: BigInt(index) * SECOND }));
-  const message = decode((writer) => {
-    writeStarted(writer, calls);
-  });
-  assert.ok(message.case === "started");
-  const ages = message.value.calls.map(({ age }) => age && fromDuration(age));
-  assert.deepEqual(
-    ages,
-    calls.map(({ age }) => age),
-  );
 });

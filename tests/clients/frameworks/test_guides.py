@@ -11,12 +11,11 @@ import runpy
 import signal
 import sys
 import tempfile
-import threading
 import time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 from harness import BINARY, PATIENCE, ROOT, wait_until
+from harness.mock_platform import Answer, mock_platform
 
 from project import CLIENT, HERE, has_ended
 
@@ -63,21 +62,6 @@ class Examples:
         return output
 
 
-class Platform(BaseHTTPRequestHandler):
-    """Answers every request with an empty list and GitHub's budget headers."""
-
-    def do_GET(self):
-        body = b'{"data": []}'
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(body)))
-        self.send_header("X-RateLimit-Limit", "5000")
-        self.send_header("X-RateLimit-Remaining", "4999")
-        self.send_header("X-RateLimit-Reset", str(int(time.time()) + 3600))
-        self.end_headers()
-        self.wfile.write(body)
-
-
 @pytest.fixture(params=["typescript", "python"])
 def examples(project, request):
     # Node colours numbers if the environment asks for that.
@@ -87,10 +71,15 @@ def examples(project, request):
 
 @pytest.fixture(scope="module")
 def platform():
-    with ThreadingHTTPServer(("127.0.0.1", 0), Platform) as server:
-        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
-        yield f"http://127.0.0.1:{server.server_port}"
-        server.shutdown()
+    """Answers every request with an empty list and GitHub's budget headers."""
+
+    def answer(_):
+        budget = {"Limit": 5000, "Remaining": 4999, "Reset": int(time.time()) + 3600}
+        headers = {f"X-RateLimit-{name}": str(value) for name, value in budget.items()}
+        return Answer(headers=headers, body={"data": []})
+
+    with mock_platform(answer) as url:
+        yield url
 
 
 def limits(node, connection):

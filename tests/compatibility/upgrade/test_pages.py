@@ -12,14 +12,13 @@ import re
 import shutil
 import signal
 import sys
-import threading
 from collections.abc import Iterator
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
 import pytest
 from harness import ROOT, wait_until
+from harness.mock_platform import Answer, mock_platform
 from tests.celery_support import running_redis
 from tests.temporal_server import running_temporal
 
@@ -104,31 +103,12 @@ EXCERPTS = (
 )
 
 
-class Platform(BaseHTTPRequestHandler):
-    """Answers in place of every platform, and of a collector of spans."""
-
-    def do_GET(self) -> None:
-        body = b'{"data": []}'
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
-
-    def do_POST(self) -> None:
-        self.send_response(200)
-        self.send_header("Content-Length", "0")
-        self.end_headers()
-        # A connection that closes with unread data is reset.
-        self.rfile.read()
-
-
 @pytest.fixture(scope="module")
 def platform() -> Iterator[str]:
-    with ThreadingHTTPServer(("127.0.0.1", 0), Platform) as server:
-        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
-        yield f"http://127.0.0.1:{server.server_port}"
-        server.shutdown()
+    """Answers in place of every platform, and of a collector of spans."""
+    bodies = {"GET": {"data": []}, "POST": b""}
+    with mock_platform(lambda seen: Answer(body=bodies[seen.method])) as url:
+        yield url
 
 
 @pytest.fixture

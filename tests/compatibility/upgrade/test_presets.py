@@ -2,28 +2,19 @@
 
 from __future__ import annotations
 
-import threading
 from collections.abc import Iterator
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
+from harness.mock_platform import Answer, mock_platform
 
 from nodes import Processes, run
 from releases import TODAY
 
 
-class Platform(BaseHTTPRequestHandler):
-    def do_POST(self) -> None:
-        self.send_response(204)
-        self.end_headers()
-
-
 @pytest.fixture
 def url() -> Iterator[str]:
-    with ThreadingHTTPServer(("127.0.0.1", 0), Platform) as server:
-        threading.Thread(target=server.serve_forever, args=[0.01]).start()
-        yield f"http://127.0.0.1:{server.server_port}"
-        server.shutdown()
+    with mock_platform(lambda _: Answer(204, {"content-type": "text/plain"}, b"")) as url:
+        yield url
 
 
 def test_a_stated_route_counts_for_its_endpoint(url: str, processes: Processes) -> None:

@@ -6,12 +6,12 @@ import time
 
 import pytest
 from harness import IS_LONG, PATIENCE, wait_until
+from harness.name_server import name_server
 
 import state
 from figures import Figures, pause
 from fleet import Fleet
 from meter import PER_MINUTE, PER_SECOND, TIGHT
-from name_server import name_server
 
 
 def test_a_deleted_lease_comes_back_without_a_pause(fleet: Fleet, figures: Figures) -> None:

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 
 import pytest
 from harness import PATIENCE, ROOT, wait_until
+from harness.name_server import name_server
 
 import state
 from meter import PER_MINUTE, TIGHT
-from name_server import name_server
 from programs import ProgramError
 from releases import PREVIOUS
 from workload import NAME, Workload

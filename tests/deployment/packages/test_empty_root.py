@@ -11,12 +11,13 @@ from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
 import pytest
-from harness import NodeProcess, wait_until
+from harness import ROOT, NodeProcess, wait_until
 
 from projects import PROGRAMS, run
 
 pytestmark = pytest.mark.long
 HOSTS = ["127.0.0.2", "127.0.0.3"]
+SUPPORT = ROOT / "tests/support/python"
 
 
 class Root:
@@ -47,7 +48,8 @@ class Root:
 @pytest.fixture
 def root(release_program, tmp_path):
     shutil.copy(release_program, tmp_path / "turnstile")
-    command = ["unshare", "--map-root-user", "--net", sys.executable, PROGRAMS / "name_server.py"]
+    command = ["unshare", "--map-root-user", "--net", "env", f"PYTHONPATH={SUPPORT}"]
+    command += [sys.executable, PROGRAMS / "name_server.py"]
     with subprocess.Popen([*command, *HOSTS], stdout=subprocess.PIPE, text=True) as server:
         try:
             assert server.stdout.readline() == "ready\n"

@@ -12,7 +12,7 @@ from celery.signals import before_task_publish, task_revoked
 
 from turnstile import Deferred, Turnstile
 
-from .support import fetch
+from .fetching import fetch
 
 
 def create_app(url: str, client: Turnstile | None) -> Celery:

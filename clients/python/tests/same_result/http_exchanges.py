@@ -14,8 +14,8 @@ from harness import until, wait_until
 from requests.adapters import HTTPAdapter
 from urllib3 import Retry
 
+from .fetching import PATIENCE
 from .http_rig import PASSWORD, Caller
-from .support import PATIENCE
 
 WAYS = ("client", "transport", "gateway")
 

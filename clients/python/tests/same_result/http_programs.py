@@ -12,6 +12,7 @@ import httpx
 import httpx2
 import requests
 from harness import IS_LONG
+from harness.mock_platform import Answer, events
 from requests.adapters import HTTPAdapter
 from urllib3 import Retry
 
@@ -20,9 +21,9 @@ import turnstile.adaptors.httpx2
 from turnstile import BlockingThrottling, Connection
 from turnstile.adaptors.requests import ThrottlingAdapter, ThrottlingSession
 
-from ..http_answers import Answer, events
+from .fetching import PATIENCE, fetch
 from .programs import CUSTOMERS, key
-from .support import PATIENCE, Call, fetch
+from .support import Call
 
 _ADAPTORS = {httpx: turnstile.adaptors.httpx, httpx2: turnstile.adaptors.httpx2}
 

@@ -8,22 +8,21 @@ import re
 import threading
 from collections import Counter
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from dataclasses import dataclass, field
-from http.server import ThreadingHTTPServer
 from typing import Any, NamedTuple
 from urllib.parse import parse_qsl, urlsplit
 from urllib.request import parse_http_list, parse_keqv_list
 
 import requests
+from harness.mock_platform import Answer, Seen, mock_platform
 
-from ..http_answers import Answer, AnswerHandler
+from .fetching import PATIENCE
 from .http_programs import Http
-from .support import PATIENCE
 
 PASSWORD = "right"
 _SIGNATURE_SECONDS = 60
-_HOP_HEADERS = ("connection", "turnstile-hop")
+_HOP_HEADERS = ("connection", "content-length", "transfer-encoding", "turnstile-hop")
 
 
 class Received(NamedTuple):
@@ -104,37 +103,26 @@ def _is_right(request: Received) -> bool:
     return it["response"] == md5(user, "1", it["nc"], it["cnonce"], "auth", target)
 
 
-class _Handler(AnswerHandler):
-    def answer(self) -> None:
-        headers = {name.lower(): value for name, value in self.headers.items()}
-        body = self.rfile.read(int(headers.pop("content-length", 0)))
-        if headers.pop("transfer-encoding", None):
-            while size := int(self.rfile.readline(), 16):
-                body += self.rfile.read(size + 2)[:-2]
-            self.rfile.readline()
-        kept = {name: value for name, value in headers.items() if name not in _HOP_HEADERS}
-        if boundary := re.search("boundary=(.*)", kept.get("content-type", "")):
-            kept["content-type"], body = "multipart", body.replace(boundary[1].encode(), b"")
-        request = Received(self.server.name, self.command, self.path, kept, body)
-        self.send_answer(self.server.origins.handle(request))
-
-    do_GET = do_POST = answer  # noqa: N815
+def _received(origin: str, seen: Seen) -> Received:
+    """A request without what may differ between two runs."""
+    headers, body = {name.lower(): value for name, value in seen.headers.items()}, seen.body
+    kept = {name: value for name, value in headers.items() if name not in _HOP_HEADERS}
+    if boundary := re.search("boundary=(.*)", kept.get("content-type", "")):
+        kept["content-type"], body = "multipart", body.replace(boundary[1].encode(), b"")
+    return Received(origin, seen.method, seen.target, kept, body)
 
 
 @contextmanager
 def running_origins() -> Iterator[Origins]:
     origins = Origins()
-    with ExitStack() as stack:
-        for name in ("first", "other"):
-            server: Any = stack.enter_context(ThreadingHTTPServer(("127.0.0.1", 0), _Handler))
-            server.name, server.origins = name, origins
-            # A client that has timed out leaves before its response.
-            server.handle_error = lambda *_: None
-            setattr(origins, name, f"http://127.0.0.1:{server.server_port}")
-            threading.Thread(target=server.serve_forever, args=(0.01,)).start()
-            stack.callback(server.shutdown)
-        stack.callback(origins.end_run)
-        yield origins
+    with (
+        mock_platform(lambda seen: origins.handle(_received("first", seen))) as origins.first,
+        mock_platform(lambda seen: origins.handle(_received("other", seen))) as origins.other,
+    ):
+        try:
+            yield origins
+        finally:
+            origins.end_run()
 
 
 class Caller:

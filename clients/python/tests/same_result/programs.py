@@ -16,7 +16,7 @@ from harness import IS_LONG
 
 from turnstile import Connection
 
-from .support import fetch
+from .fetching import fetch
 
 CUSTOMERS = "abcdef"
 

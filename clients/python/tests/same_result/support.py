@@ -16,24 +16,15 @@ The one allowed difference is that a job that runs again may repeat calls of its
 
 from __future__ import annotations
 
-import json
-import threading
-import urllib.error
-import urllib.request
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from http.server import ThreadingHTTPServer
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
-from ..http_answers import Answer, AnswerHandler
+from harness.mock_platform import Answer, Seen, mock_platform
 
-PATIENCE = 60
-"""The seconds after which a test gives up waiting for something that must happen."""
-
-PAGES = 6
-"""The number of pages of ``/pages/N``."""
+from .fetching import PAGES
 
 
 class Call(NamedTuple):
@@ -57,7 +48,7 @@ class Outcome:
 
 @dataclass
 class RecordingPlatform:
-    """A platform that any process can call with :func:`fetch`.
+    """A platform that any process can call with :func:`.fetching.fetch`.
 
     | path | answer |
     |---|---|
@@ -76,7 +67,9 @@ class RecordingPlatform:
         """The outcome of the run that has returned ``result``."""
         return Outcome(result, list(self.calls), list(self.stored))
 
-    def handle(self, call: Call) -> Answer:
+    def handle(self, seen: Seen) -> Answer:
+        key = seen.headers.get("authorization", "").removeprefix("Bearer").strip()
+        call = Call(seen.target, key, seen.body.decode())
         if call.path == "/store":
             self.stored.append(call.body)
             return Answer()
@@ -90,50 +83,12 @@ class RecordingPlatform:
         return Answer(body={"path": call.path, "key": call.key})
 
 
-class _Server(ThreadingHTTPServer):
-    # A fan-out connects in a burst.
-    request_queue_size = 2048
-
-    def handle_error(self, request, client_address):
-        """Clients that are cancelled or killed leave before the end of a response."""
-
-
-class _Handler(AnswerHandler):
-    def answer(self):
-        body = self.rfile.read(int(self.headers.get("content-length", 0))).decode()
-        key = self.headers.get("authorization", "").removeprefix("Bearer").strip()
-        self.send_answer(self.server.platform.handle(Call(self.path, key, body)))
-
-    do_GET = do_POST = answer  # noqa: N815
-
-
 @contextmanager
 def recording_platform() -> Iterator[RecordingPlatform]:
     """Runs a platform on a free port of loopback."""
-    with _Server(("127.0.0.1", 0), _Handler) as server:
-        server.platform = RecordingPlatform(f"http://127.0.0.1:{server.server_port}")
-        thread = threading.Thread(target=server.serve_forever, args=(0.01,))
-        thread.start()
-        try:
-            yield server.platform
-        finally:
-            server.shutdown()
-            thread.join()
-
-
-_opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-
-
-def fetch(url: str, key: str = "", body: object = None) -> Any:
-    """Calls the platform, and returns its JSON. A status of 400 or more raises ``OSError``."""
-    data = None if body is None else json.dumps(body).encode()
-    request = urllib.request.Request(url, data, {"authorization": f"Bearer {key}"})
-    try:
-        with _opener.open(request, timeout=PATIENCE) as response:
-            return json.load(response)
-    except urllib.error.HTTPError as error:
-        error.close()
-        raise OSError(f"status {error.code}") from None
+    platform = RecordingPlatform()
+    with mock_platform(platform.handle) as platform.url:
+        yield platform
 
 
 def assert_same(

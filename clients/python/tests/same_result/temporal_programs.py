@@ -27,7 +27,7 @@ from temporalio.worker import UnsandboxedWorkflowRunner, Worker
 from turnstile import Connection, RateLimit, Turnstile
 from turnstile.temporal import TurnstilePlugin
 
-from .support import PAGES, fetch
+from .fetching import PAGES, fetch
 
 SLOTS = 24
 ITEMS = 6

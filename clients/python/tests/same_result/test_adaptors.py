@@ -19,10 +19,11 @@ from turnstile import Connection, RateLimit
 from turnstile.testing import FakeTurnstile
 
 from ..http_platform import HTTPX, check_used, hourly
+from .fetching import PATIENCE
 from .http_exchanges import EXCHANGES
 from .http_programs import HTTP_PROGRAMS, Http, Moody
 from .http_rig import Caller, Origins, running_origins
-from .support import PATIENCE, assert_same
+from .support import assert_same
 from .tight_limit import assert_kept, run, tight
 
 HOUR = 3600

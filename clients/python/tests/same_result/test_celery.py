@@ -16,11 +16,12 @@ import pytest
 import redis
 from celery import Celery, chain
 from harness import IS_LONG, labels, wait_until
+from harness.mock_platform import Answer
 
 from ..celery_support import running_redis, running_worker
-from ..http_answers import Answer
 from .celery_programs import create_app
-from .support import PAGES, PATIENCE, assert_same, recording_platform
+from .fetching import PAGES, PATIENCE
+from .support import assert_same, recording_platform
 
 WORKER = f"""
 import sys

@@ -7,11 +7,11 @@ from importlib import import_module
 
 import pytest
 from harness import ROOT
+from harness.mock_platform import Answer
 
 from turnstile.adaptors.httpx2 import AsyncThrottlingClient, ThrottlingClient
 from turnstile.testing import FakeTurnstile, installed
 
-from ..http_answers import Answer
 from ..http_platform import check_used, hourly
 
 pytestmark = pytest.mark.xdist_group("sdks")

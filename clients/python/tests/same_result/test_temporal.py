@@ -26,15 +26,8 @@ from temporalio.client import Client, WorkflowFailureError, WorkflowHandle
 from turnstile import Turnstile
 
 from ..temporal_rig import run_cli
-from .support import (
-    PAGES,
-    PATIENCE,
-    Call,
-    Outcome,
-    RecordingPlatform,
-    assert_same,
-    recording_platform,
-)
+from .fetching import PAGES, PATIENCE
+from .support import Call, Outcome, RecordingPlatform, assert_same, recording_platform
 from .temporal_programs import ITEMS, REPEAT_AFTER, SLOTS, Account, Plan
 
 LONG_PATIENCE = 5 * PATIENCE

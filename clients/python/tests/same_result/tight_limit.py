@@ -8,9 +8,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from harness.mock_platform import Answer
+
 from turnstile import Connection, RateLimit
 
-from ..http_answers import Answer
 from .support import Call, Outcome, recording_platform
 
 WINDOWS = 4

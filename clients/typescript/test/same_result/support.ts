@@ -5,13 +5,12 @@
  * must be equal.
  */
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { createServer, type IncomingHttpHeaders, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import type { TestContext } from "node:test";
 
+import { listen } from "../support/listen.js";
 import { IS_LONG } from "../support/processes.js";
 
 /** The number of calls of a fan-out. */
@@ -103,14 +102,8 @@ export async function startMockPlatform(t: TestContext, route?: Route): Promise<
       .then((body) => answer({ key, method, path, body }, response))
       .catch(() => response.destroy());
   });
-  // On a busy machine, a client may reuse a connection just when the server closes it.
-  server.keepAliveTimeout = 0;
-  await once(server.listen({ port: 0, host: "127.0.0.1", backlog: 4096 }), "listening");
-  t.after(() => {
-    server.close().closeAllConnections();
-  });
   return {
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    url: `http://127.0.0.1:${await listen(t, server)}`,
     calls,
     get peak() {
       return load.peak;

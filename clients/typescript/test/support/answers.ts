@@ -11,7 +11,6 @@ export const MILLISECOND = 1_000_000n;
 interface GrantOptions {
   ageMs?: bigint;
   deliveryMs?: bigint;
-  grantNumber?: bigint;
   reportStart?: boolean;
   reportWithinMs?: bigint | undefined;
   ownerNode?: bigint;
@@ -19,14 +18,14 @@ interface GrantOptions {
 }
 
 export function grant(respond: Respond, request: SessionRequest, options: GrantOptions = {}): void {
-  const { ageMs = 0n, deliveryMs = 60_000n, grantNumber = 0n, reportStart = false } = options;
+  const { ageMs = 0n, deliveryMs = 60_000n, reportStart = false } = options;
   const { requestId } = acquireOf(request);
   const margin = { delivery: toDuration(deliveryMs * MILLISECOND), guard: toDuration(0n) };
   const lease = options.leaseMs !== undefined && {
     lease: toDuration(options.leaseMs * MILLISECOND),
   };
   const granted = {
-    grant: { requestId, margin, grantNumber, ...lease },
+    grant: { requestId, margin, ...lease },
     age: toDuration(ageMs * MILLISECOND),
     reportStart,
     ...(options.reportWithinMs !== undefined && {
@@ -41,13 +40,6 @@ export function grant(respond: Respond, request: SessionRequest, options: GrantO
 export function acquireOf({ message }: SessionRequest): Acquire {
   if (message.case === "acquire" || message.case === "tryAcquire") return message.value;
   throw new Error(`${String(message.case)} is not an acquire`);
-}
-
-/** Confirms a `giveBack` or a `cancel`. */
-export function confirmEnd(respond: Respond, { message }: SessionRequest): void {
-  if (message.case !== "giveBack" && message.case !== "cancel")
-    throw new Error(`${String(message.case)} does not end a request`);
-  respond({ requestId: message.value.requestId, message: { case: "ended", value: {} } });
 }
 
 export function fail(respond: Respond, { requestId }: Acquire, code: number, reason = ""): void {

@@ -1,8 +1,6 @@
 /** A scripted platform on loopback, and one way to call it through each HTTP library. */
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { createServer, type IncomingHttpHeaders, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
 import { Readable } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
 import type { TestContext } from "node:test";
@@ -20,6 +18,7 @@ import {
   type Throttler,
 } from "../../src/index.js";
 import { connection } from "./client.js";
+import { listen } from "./listen.js";
 
 export interface Answer {
   readonly status?: number;
@@ -58,14 +57,8 @@ export async function startPlatform(t: TestContext, ...answers: Answer[]): Promi
       else Readable.from(body).pipe(response);
     };
     text(request).then(answer, () => response.destroy());
-  }).listen(0, "127.0.0.1");
-  // On a busy machine, a client may reuse a connection just when the server closes it.
-  server.keepAliveTimeout = 0;
-  await once(server, "listening");
-  t.after(() => {
-    server.close().closeAllConnections();
   });
-  const { port } = server.address() as AddressInfo;
+  const port = await listen(t, server);
   return { url: `http://127.0.0.1:${port}`, port, server, answers, seen };
 }
 

@@ -1,9 +1,9 @@
 /** A collector of OTLP over HTTP on loopback. */
-import { once } from "node:events";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import type { TestContext } from "node:test";
+
+import { listen } from "./listen.js";
 
 interface WireSpan {
   name: string;
@@ -33,12 +33,8 @@ export async function startReceiver(t: TestContext): Promise<Receiver> {
       spans.push(...scopes.flatMap((it) => it.spans.map(received)));
       response.end("{}");
     });
-  }).listen(0, "127.0.0.1");
-  t.after(() => {
-    server.close().closeAllConnections();
   });
-  await once(server, "listening");
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, spans };
+  return { url: `http://127.0.0.1:${await listen(t, server)}`, spans };
 }
 
 function received(span: WireSpan): ReceivedSpan {

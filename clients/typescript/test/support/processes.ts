@@ -162,13 +162,6 @@ export async function grantsOf(address: string): Promise<number> {
   return Number(/^turnstile_grants_total (\d+)/m.exec(await response.text())?.[1] ?? 0);
 }
 
-/** Returns the number of acquires that clients made at a node, and that were granted. */
-export async function acquiresOf(address: string): Promise<number> {
-  const response = await fetch(`http://${address}/metrics`);
-  const found = /^turnstile_requests_total{result="granted"} (\d+)/m.exec(await response.text());
-  return Number(found?.[1] ?? 0);
-}
-
 /** Returns the number of requests that wait for a connection, or NaN if its owner is silent. */
 export async function waitersOf(
   address: string,

@@ -1,38 +1,34 @@
 /** Servers that answer below the level of gRPC messages. Each function returns the address. */
-import { once } from "node:events";
 import { createServer as createHttp1Server } from "node:http";
-import { createServer, type OutgoingHttpHeaders, type ServerHttp2Stream } from "node:http2";
-import type { AddressInfo, Server, Socket } from "node:net";
+import {
+  createServer,
+  type IncomingHttpHeaders,
+  type OutgoingHttpHeaders,
+  type ServerHttp2Stream,
+} from "node:http2";
 import type { TestContext } from "node:test";
 
+import { listen } from "./listen.js";
 import { freeAddresses } from "./processes.js";
 
-export const GRPC_HEADERS = { ":status": 200, "content-type": "application/grpc" };
+const GRPC_HEADERS = { ":status": 200, "content-type": "application/grpc" };
 
 /** Starts an HTTP/2 server. */
 export async function startHttp2Server(
   t: TestContext,
-  onStream: (stream: ServerHttp2Stream, socket: Socket) => void,
+  onStream: (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => void,
 ): Promise<string> {
-  const sockets = new Map<number | undefined, Socket>();
   const server = createServer();
-  server.on("connection", (socket: Socket) => sockets.set(socket.remotePort, socket));
-  server.on("stream", (stream: ServerHttp2Stream) => {
-    const socket = sockets.get(stream.session?.socket.remotePort);
-    stream.on("error", () => undefined).resume();
-    if (socket !== undefined) onStream(stream, socket);
+  server.on("stream", (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => {
+    onStream(stream.on("error", () => undefined).resume(), headers);
   });
-  return await listen(t, server);
+  return `127.0.0.1:${await listen(t, server)}`;
 }
 
-/** Answers with the headers of a node, changed by `headers`, and with `body`. */
-export function respondWith(
-  stream: ServerHttp2Stream,
-  headers: OutgoingHttpHeaders,
-  body = "",
-): void {
+/** Answers with the headers of a node, changed by `headers`. */
+export function respondWith(stream: ServerHttp2Stream, headers: OutgoingHttpHeaders): void {
   stream.respond({ ...GRPC_HEADERS, ...headers });
-  stream.end(body);
+  stream.end();
 }
 
 /** Accepts a call, and ends it with this gRPC status after its first message. */
@@ -53,19 +49,10 @@ export async function startWebServer(
     const [status, body] = answer();
     response.writeHead(status).end(body);
   });
-  return await listen(t, server);
+  return `127.0.0.1:${await listen(t, server)}`;
 }
 
 /** Returns an address at which no server listens. */
 export async function deadAddress(): Promise<string> {
   return (await freeAddresses(1)).join();
-}
-
-async function listen(t: TestContext, server: Server): Promise<string> {
-  server.on("connection", (socket) => {
-    t.after(() => socket.destroy());
-  });
-  t.after(() => server.close());
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }

@@ -11,8 +11,7 @@ import {
   type SessionRequest,
 } from "../../src/gen/turnstile/v1/throttle_pb.js";
 
-/** A response, or the bytes to send in its place. */
-type Response = MessageInitShape<typeof SessionResponseSchema> | Uint8Array;
+type Response = MessageInitShape<typeof SessionResponseSchema>;
 
 /** Sends a response to the client. */
 export type Respond = (response: Response) => void;
@@ -43,11 +42,7 @@ export async function startScriptedNode(
       Buffer.from(toBinary(SessionRequestSchema, message)),
     requestDeserialize: (bytes: Buffer) => fromBinary(SessionRequestSchema, bytes),
     responseSerialize: (message: Response) =>
-      Buffer.from(
-        message instanceof Uint8Array
-          ? message
-          : toBinary(SessionResponseSchema, create(SessionResponseSchema, message)),
-      ),
+      Buffer.from(toBinary(SessionResponseSchema, create(SessionResponseSchema, message))),
     responseDeserialize: (bytes: Buffer) => fromBinary(SessionResponseSchema, bytes),
   };
   server.addService(

@@ -1,4 +1,4 @@
-"""What all tests in Python share: the launcher of nodes, polling, ports and a pytest plugin.
+"""What all tests in Python share: the launcher of nodes, servers, polling and a pytest plugin.
 
 The package needs only the standard library, and :mod:`harness.plugin` only pytest.
 """

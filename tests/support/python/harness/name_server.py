@@ -1,12 +1,13 @@
-"""The records of a headless Service, for pods that still find their peers by DNS (RFC 1035)."""
+"""A name server (RFC 1035), for nodes that find their peers by DNS."""
 
 from __future__ import annotations
 
 import ipaddress
 import socketserver
-import threading
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+
+from .serving import serving
 
 _HEADER_BYTES = 12
 _TYPE_A_CLASS_IN = bytes([0, 1, 0, 1])
@@ -14,21 +15,17 @@ _AUTHORITATIVE_ANSWER = bytes([0x84, 0])
 _NAME_OF_THE_QUESTION = bytes([0xC0, _HEADER_BYTES])
 
 
-@contextmanager
-def name_server(addresses: Callable[[], list[str]], ttl: int) -> Iterator[str]:
-    """Gives every name these addresses. Yields the server's own."""
+def name_server(
+    addresses: Callable[[], list[str]], ttl: int, listen: tuple[str, int] = ("127.0.0.1", 0)
+) -> AbstractContextManager[str]:
+    """Gives every name these addresses during a ``with`` block, which gets the server's own."""
 
     class Handler(socketserver.BaseRequestHandler):
         def handle(self) -> None:
             query, channel = self.request
             channel.sendto(_answer(query, addresses(), ttl), self.client_address)
 
-    with socketserver.UDPServer(("127.0.0.1", 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        try:
-            yield f"127.0.0.1:{server.server_address[1]}"
-        finally:
-            server.shutdown()
+    return serving(socketserver.UDPServer(listen, Handler))
 
 
 def _answer(query: bytes, addresses: list[str], ttl: int) -> bytes:
