@@ -127,6 +127,8 @@ impl World {
 
     /// Submits the proposer's commands, again if the leader changed or did not answer in time.
     pub fn submit_pending(&mut self, n: usize) {
+        let local = self.local(n);
+        let leader = self.leader_for_proposals(n);
         let node = &mut self.nodes[n];
         let may_own = node.may_own;
         let is_held = node.drain.as_ref().is_some_and(|drain| drain.holds_batches);
@@ -134,14 +136,14 @@ impl World {
         if is_due && node.proposer.may_begin() {
             node.proposer.begin_batch(self.now);
         }
-        let Some(leader) = node.log.leader else { return node.rejoin_if_removed() };
+        let Some(leader) = leader else { return node.rejoin_if_removed(local) };
         let is_lost = |request: &Request| {
             request.leader != leader || self.now - request.sent_at >= REPLY_TIMEOUT
         };
         if node.proposer.requests.front().is_some_and(is_lost) {
             node.proposer.requests.clear();
             node.proposer.batches.resubmit();
-            node.rejoin_if_removed();
+            node.rejoin_if_removed(local);
         }
         if may_own && node.proposer.batches.joined().is_none() && node.proposer.requests.is_empty()
         {
@@ -151,6 +153,15 @@ impl World {
         while let Some(command) = self.nodes[n].proposer.batches.next_command() {
             self.submit_to(n, leader, command);
         }
+    }
+
+    /// The log of a previous replica names an outdated leader, so an observer relies on pings.
+    fn leader_for_proposals(&self, n: usize) -> Option<usize> {
+        let node = &self.nodes[n];
+        if node.role() != Role::Observer || !node.proposer.batches.is_in_flight() {
+            return node.log.leader;
+        }
+        self.living().find(|&other| self.nodes[other].log.leads() && self.is_alive(n, other))
     }
 
     fn submit_to(&mut self, n: usize, leader: usize, command: Command) {
@@ -272,6 +283,7 @@ impl World {
     }
 
     fn on_result(&mut self, n: usize, request: u64, outcome: Option<CommandOutcome>) {
+        let local = self.local(n);
         let node = &mut self.nodes[n];
         let Some(sent) = node.proposer.requests.iter_mut().find(|sent| sent.number == request)
         else {
@@ -281,7 +293,7 @@ impl World {
             // Sets the time of the request so that it is sent again soon.
             sent.sent_at = self.now.saturating_sub(REPLY_TIMEOUT - nanos(RETRY_AFTER));
             sent.leader = node.log.leader.unwrap_or(n);
-            return node.rejoin_if_removed();
+            return node.rejoin_if_removed(local);
         }
         sent.outcome = outcome;
         while let Some(outcome) = self.nodes[n].proposer.next_outcome() {

@@ -135,8 +135,8 @@ impl Node {
 
     /// If the node is outside the ring and may not own connections, ends its membership without an
     /// answer from a leader. It might never learn which node leads now.
-    pub fn rejoin_if_removed(&mut self) {
-        if !self.may_own && self.is_removed_from_ring() {
+    pub fn rejoin_if_removed(&mut self, now: Timestamp) {
+        if !self.may_own && self.proposer.batches.is_given_up(now, &self.ring) {
             self.proposer.leave();
         }
     }

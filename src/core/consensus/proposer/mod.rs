@@ -292,14 +292,11 @@ impl ProposerTask {
         }
     }
 
-    /// Whether to stop resubmitting the batches in flight.
-    ///
-    /// A node that leaves, or that has no log any more, gives up after its removal from the ring,
-    /// because such a node may never learn of a new leader. A replica that was only marked down
-    /// continues, because the replica needs the verdicts to free their concurrency slots.
+    /// Whether to stop resubmitting the batches in flight. A replica that was only marked down
+    /// never does, because that replica will join again.
     fn gives_up(&self) -> bool {
         !*self.ownership.may_own.borrow()
-            && self.batches.is_removed_by(&self.ledger.ring().borrow())
+            && self.batches.is_given_up(self.metrics.clock.now(), &self.ledger.ring().borrow())
     }
 
     /// Returns when a newer ring does not contain this node. Cancel-safe.

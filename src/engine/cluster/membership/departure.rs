@@ -34,8 +34,8 @@ pub struct Departing {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DepartureStep {
     /// Ask the leader to mark this incarnation down, until the log says that it is. Do so between
-    /// two batches: a node that leaves does not ask again for its last verdicts, so a lost answer
-    /// would leave slots and places charged that no request gets.
+    /// two batches: a node that leaves asks only briefly for its last verdicts, so a lost answer
+    /// could leave slots charged that no request gets.
     MarkDown(Incarnation),
     /// Hand leadership over to this voter.
     TransferLeadership(NodeId),

@@ -27,6 +27,9 @@ use crate::scheduling::shard::ProposalResult;
 /// The delay before a retry of a command that no leader has accepted.
 pub const RETRY_AFTER: Duration = Duration::from_millis(20);
 
+/// For how long after a proposal a node that has left the ring for good still asks for the verdict.
+const LAST_VERDICT_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// The total weight of the proposals that fills a batch. The bound keeps a log entry well below a
 /// megabyte.
 const MAX_PROPOSALS_PER_BATCH: usize = 2048;
@@ -185,6 +188,20 @@ impl<I> Batches<I> {
     #[must_use]
     pub fn is_removed_by(&self, ring: &Ring) -> bool {
         self.joined.is_some_and(|joined| ring.epoch() >= joined) && !ring.has(self.member.node)
+    }
+
+    /// Whether a node that will not join again should stop submitting its batches, and
+    /// [leave](Self::leave).
+    ///
+    /// The leader may remove a node while a batch is in flight. Without the verdicts, the batch's
+    /// concurrency slots stay taken for a lease. But such a node may find no leader any more, so it
+    /// asks only for a short time.
+    #[must_use]
+    pub fn is_given_up(&self, now: Timestamp, ring: &Ring) -> bool {
+        let is_overdue = |pending: &PendingProposal<I>| {
+            now.saturating_since(pending.proposed_at) >= LAST_VERDICT_TIMEOUT
+        };
+        self.is_removed_by(ring) && self.in_flight.iter().flatten().all(is_overdue)
     }
 
     /// Begins the next batch, if [`Self::may_begin`] allows that. An empty batch finds out whether
