@@ -1,31 +1,41 @@
-# The targets for users. Those for developers are in .config/make. `make` alone lists the main targets,
-# and `make help-all` all of them, in the order and the groups (##@) of the files.
+# `make` alone lists the targets, in the groups (##@) of this file.
 
 # macOS has make 3.81, which ignores .SHELLFLAGS.
 SHELL := /bin/bash -eu -o pipefail
 .DEFAULT_GOAL := help
 export PATH := $(HOME)/.cargo/bin:$(PATH)
 
-# A file may use the variables of those before it.
-TOPICS := build tools rust_tests clients integrations smoke faults long lints generated benchmarks
-include $(TOPICS:%=.config/make/%.mk)
-
-DEMO_FLAGS ?=
-
-MAIN_TARGETS := cluster status logs kill restart stop demo test test-long test-clients quick verify fix generate dist help-all
-
-# Lists the targets whose names match a pattern, in a column of the given width.
-list_targets = awk -F ':.*\#\# ' '/^\#\#@ / { group = gap substr($$0, 5) "\n" } \
-	/^[a-z-]+:.*\#\# / && $$1 ~ /^($(1))$$/ { printf "%s  make %-$(2)s %s\n", group, $$1, $$2; group = ""; gap = "\n" }' $(MAKEFILE_LIST)
+# Installs or builds what a target needs beyond Rust.
+NEED := $(MAKE) --silent --file .config/tools.mk
+# The binary that TURNSTILE_BIN names, or else one that is as new as the sources.
+PROGRAM = $(if $(TURNSTILE_BIN),$(abspath $(TURNSTILE_BIN)),$$PWD/$$(deploy/program.sh))
 
 .PHONY: help
 help:
-	@$(call list_targets,$(subst $() ,|,$(MAIN_TARGETS)),23)
+	@awk -F ':.*## ' '/^##@ / { printf "%s%s\n", gap, substr($$0, 5); gap = "\n" } \
+		/^[a-z-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 } \
+		/^## / { printf "  %-23s %s\n", "", substr($$0, 4) }' Makefile
+
+##@ Try it
+
+.PHONY: demo
+demo: ## Run the demo against a platform that counts (DEMO_FLAGS="--seconds 60")
+## DEMO_FLAGS="--kill majority" shows healing, and DEMO_FLAGS=--ui the web UI
+	@program="$(PROGRAM)" && "$$program" demo $(DEMO_FLAGS)
+
+.PHONY: connectors-worker
+connectors-worker: ## Run four Temporal workers: urgent work behind a backlog, and a killed pod
+## It needs micromamba, or TEMPORAL_CLI=path
+	@$(NEED) connectors-worker $(if $(TEMPORAL_CLI),,temporal)
+	@program="$(PROGRAM)" && TURNSTILE_BIN="$$program" \
+		TEMPORAL_CLI="$(or $(TEMPORAL_CLI),$(abspath target/tools/temporal/bin/temporal))" \
+		node examples/connectors-worker/build/scenario/main.js long
 
 ##@ A cluster on this machine
 
 .PHONY: cluster
-cluster: binary ## Start a cluster of processes on this machine (NODES=3)
+cluster: ## Start a cluster of processes on this machine (NODES=3)
+	@.config/cargo.sh binary
 	@deploy/cluster.sh start "$(or $(NODES),3)"
 
 .PHONY: status
@@ -76,59 +86,7 @@ drain: ## Have a node leave the cluster in order (NODE=3)
 stop: ## End the cluster
 	@deploy/cluster.sh stop
 
-##@ The demo
-
-.PHONY: demo
-demo: toolchain ## Run the demo against a platform that counts (DEMO_FLAGS="--seconds 60"; DEMO_FLAGS="--kill majority" shows healing; DEMO_FLAGS=--ui the web UI)
-	@program="$$(deploy/program.sh $(BUILD_BINARY))" && "$$program" demo $(DEMO_FLAGS)
-
-.PHONY: picture
-picture: toolchain ## Run the demo and draw its result for the README (TURNSTILE_BIN=target/dist/turnstile)
-	@[ -x target/picture/bin/python ] || { python3 -m venv target/picture && target/picture/bin/pip install -q --disable-pip-version-check rich==15.0.0; }
-	@program="$(or $(TURNSTILE_BIN),$$(deploy/program.sh $(BUILD_BINARY)))" && CLICOLOR_FORCE=1 "$$program" demo $(DEMO_FLAGS) > target/demo.txt
-	@target/picture/bin/python deploy/picture.py < target/demo.txt > deploy/demo.svg
-
-.PHONY: connectors-worker
-connectors-worker: $(BINARY) connectors-worker-build ## Run a service of four Temporal workers: urgent work behind a backlog, and a killed pod (needs micromamba, or TEMPORAL_CLI=path)
-	@$(RUN_CONNECTORS_WORKER) long
-
-##@ Tests
-
-.PHONY: test
-test: toolchain ## Test every guarantee: the engine, the simulator, real clusters and the docs
-	@.config/make/budget.sh "make test" 10 $(MAKE) --no-print-directory test-untimed
-
-.PHONY: test-long
-test-long: toolchain ## Run all tests that .ci/run leaves out or shortens (FORMS="test-sim-long test-chaos-long"; needs an idle machine)
-	@.config/make/budget.sh "make test-long" 660 $(MAKE) --no-print-directory run-long-tests
-
-##@ Releases
-
-NOTICES := target/dist/THIRD-PARTY-NOTICES.txt
-
-.PHONY: notices
-notices: toolchain $(NOTICES_TOOL) ## Write the third-party notices of the release binary, in target/dist
-	@PATH="$(abspath $(dir $(NOTICES_TOOL))):$$PATH" deploy/packages/notices.py "$(NOTICES)"
-
-.PHONY: dist
-dist: toolchain notices target/dist/turnstile ## Build the packages of a release for this platform, in target/packages
-	@rm -rf target/packages
-	@deploy/packages/build.sh target/dist/turnstile "$(NOTICES)" target/packages
-	@ls -sh target/packages
-
-.PHONY: dist-sources
-dist-sources: toolchain ## Collect the sources that must be published with the Linux packages, in target/sources
-	@deploy/packages/sources.sh "$(NOTICES)" target/sources
-	@ls -sh target/sources
-
-.PHONY: release-check
-release-check: toolchain known-tests $(if $(TURNSTILE_BIN),test-clients-binary,target/dist/turnstile) ## Run each part of test-long that has not passed yet against the binary of a release (FORMS=test-sim-long repeats one)
-	@TURNSTILE_BIN="$(abspath $(or $(TURNSTILE_BIN),target/dist/turnstile))" TURNSTILE_TEST_STRICT=1 WITH_KUBERNETES=1 \
-		$(call release_check,run)
-
-.PHONY: release-table
-release-table: ## Print the results of release-check, and run nothing
-	@$(call release_check,table)
+##@ Build
 
 VERSION := $(shell awk -F '"' '/^version = / { print $$2; exit }' Cargo.toml)
 IMAGE ?= turnstile:$(VERSION)
@@ -138,17 +96,51 @@ ENGINE ?= $(shell for engine in docker podman buildah; do $$engine info >/dev/nu
 image: ## Build the container image with Docker, Podman or Buildah (IMAGE=turnstile:VERSION ENGINE=podman)
 	@engine="$(ENGINE)"; \
 		[ -n "$$engine" ] || { echo "make: no container engine answers: start Docker, or install Podman or Buildah" >&2; exit 1; }; \
+		deploy/packages/announce.sh image; \
 		"$$engine" build -f deploy/Dockerfile -t "$(IMAGE)" $(IMAGE_FLAGS) .
 
-##@ Other
+NOTICES := target/dist/THIRD-PARTY-NOTICES.txt
+
+.PHONY: dist
+dist: ## Build the packages of a release, with the tuned binary, in target/packages
+	@$(NEED) $(NOTICES) target/dist/turnstile
+	@rm -rf target/packages
+	@deploy/packages/build.sh target/dist/turnstile $(NOTICES) target/packages
+	@ls -sh target/packages
 
 .PHONY: clean
 clean: ## Remove what was built
 	cargo clean
 
-.PHONY: help-all
-help-all: ## List all targets, also those for faults, proofs and benchmarks
-	@$(call list_targets,.*,29)
-	@echo
-	@echo "test-X is the short test of X, and test-X-long its long test: larger sizes, more seeds,"
-	@echo "other versions or bounds on time, on an idle machine. Some subjects have only one of them."
+##@ Develop
+
+.PHONY: test
+test: ## Test every guarantee: the engine, the simulator, real clusters and the docs
+## SUITE="jobs clients" runs other suites, and LONG=1 their long forms, or all eight
+## PART=soak and ONLY=text select tests; SEED=7 repeats a run; MINUTES=60 is a budget
+	@.config/run_suites.sh $(SUITE)
+
+.PHONY: lint
+lint: ## Check the formatting, lints and types of all languages (PART=rust)
+	@.config/run_suites.sh lint
+
+.PHONY: fix
+fix: ## Format the Rust code, and apply what clippy can fix
+	.config/cargo.sh clippy --features benchmarks,kubernetes,turnstile-engine/optimised \
+		--all-targets --fix --allow-dirty --allow-staged
+	cargo fmt --all
+
+.PHONY: generate
+generate: ## Write all generated files: protobuf code, reference pages and example settings
+	@.config/generate.sh
+
+.PHONY: bench
+bench: ## Measure speed, margins, failovers and backlogs on an idle machine (PART=peers)
+	@.config/run_suites.sh bench
+
+.PHONY: pictures
+pictures: ## Draw the demo for the README, and take pictures of the web UI in target/screenshots
+	@$(NEED) target/picture/installed typescript-tests web-ui
+	@program="$(PROGRAM)" && CLICOLOR_FORCE=1 "$$program" demo $(DEMO_FLAGS) > target/demo.txt
+	@target/picture/bin/python deploy/picture.py < target/demo.txt > deploy/demo.svg
+	@TURNSTILE_BIN="$(PROGRAM)" node tests/surfaces/ui/screenshots.js target/screenshots

@@ -10,46 +10,42 @@ STAGE = $(if $(filter $@,$(or $(ONLY),$@)),.ci/stage $@,true)
 TEST = -$(STAGE)
 
 # The suites take the binary that is there, and so do not wait for the lock of the build folder.
-SUITE := make --keep-going --old-file=test-program --old-file=kubernetes-binary
+SUITE := env IS_BUILT=1 make test
 
 PREVIOUS_RELEASE := $(shell sed -n 's/^PREVIOUS = .*"\(.*\)".*/\1/p' tests/compatibility/upgrade/releases.py)
 
 # The tests that bound real time run last, on an idle machine.
 timed: rust
-	$(TEST) $(SUITE) smoke-timed
+	$(TEST) sh -c 'make test SUITE=chaos PART=timed; chaos=$$?; \
+		make test SUITE=platform PART=workers && exit $$chaos'
 
 format:
-	$(STAGE) make lint-format proto-check
+	$(STAGE) make lint PART=format
 
 restore: format
 	$(STAGE) .ci/cache restore
 
 tools: restore
-	$(STAGE) sh -c '.ci/packages && make test-tools'
+	$(STAGE) sh -c '.ci/packages && make --file .config/tools.mk for-ci'
 
 lint-others: tools
-	$(STAGE) make --keep-going lint-python-client lint-typescript-client \
-		lint-scripts lint-page lint-workflows
+	$(STAGE) make lint PART="python typescript scripts web_ui shell"
 
 # This stage compiles the dependencies, and yields to the other lints, which end sooner.
 lint-rust: restore
-	$(STAGE) nice -n 5 make lint-all-features CLIPPY=.ci/clippy
+	$(STAGE) nice -n 5 make lint PART=rust CLIPPY=.ci/clippy
 
 # The comparison with other limiters has dependencies of its own, so it is linted once it has changed.
 lint-peers: format
-	$(STAGE) sh -c 'git diff --quiet $(PREVIOUS_RELEASE) -- benches/peers ":!*.svg" || make lint-peers'
+	$(STAGE) sh -c 'git diff --quiet $(PREVIOUS_RELEASE) -- benches/peers ":!*.svg" || make lint PART=peers'
 
-generated: lint-rust
-	$(STAGE) make generated-check
+program: save
+	$(STAGE) .config/cargo.sh binary --example conformance --example late_worker
 
-program: generated save
-	$(STAGE) make test-program
-
+# The stage fails if the tests have another binary than the demo.
 build-tests: program
-	$(STAGE) nice -n 19 make one-build-check simulator-build
-
-build-release: build-tests
-	$(STAGE) nice -n 19 tests/compatibility/upgrade/release.sh program $(PREVIOUS_RELEASE)
+	$(STAGE) nice -n 19 sh -c 'make test PART=build && \
+		! .config/cargo.sh binary --message-format json | grep "\"fresh\":false"'
 
 # Before any test, whose nodes would wait for the disk.
 save: lint-rust tools
@@ -57,28 +53,25 @@ save: lint-rust tools
 
 # The suites that wait most come first, while the compiler has work for the rest of the machine.
 
-conformance: program lint-others lint-peers
-	$(TEST) $(SUITE) test-harness $(addprefix test-conformance-,rust python typescript)
+kubernetes: program lint-others lint-peers
+	$(TEST) $(SUITE) SUITE=kubernetes
 
-deploy: conformance
-	$(TEST) $(SUITE) smoke-deploy
+platform: kubernetes
+	$(TEST) $(SUITE) SUITE=platform
 
-kubernetes: deploy
-	$(TEST) $(SUITE) smoke-kubernetes
+jobs: platform
+	$(TEST) $(SUITE) SUITE=jobs
 
-integrations: kubernetes
-	$(TEST) $(SUITE) smoke-platforms smoke-page smoke-sdks smoke-packages test-frameworks test-jobs
+packages: jobs
+	$(TEST) $(SUITE) SUITE=packages
 
-python: integrations
-	$(TEST) $(SUITE) smoke-python
+clients: packages
+	$(TEST) $(SUITE) SUITE=clients
 
-typescript: python
-	$(TEST) $(SUITE) smoke-typescript
-
-upgrade: typescript build-release
-	$(TEST) $(SUITE) smoke-upgrade
+upgrade: clients build-tests
+	$(TEST) make test SUITE=upgrade
 
 rust: upgrade
-	$(TEST) $(SUITE) test CI_TESTS=
+	$(TEST) make test PART=with_waiting
 
 .PHONY: $(shell sed -n 's/^\([a-z-]*\):.*/\1/p' $(MAKEFILE_LIST))

@@ -11,5 +11,5 @@ status=$?
 [ $status = 0 ] && result=passed || result=FAILED
 [ $SECONDS -le $((60 * minutes)) ] && verdict=within || verdict=over
 printf '%s %s in %d:%02d minutes, %s its budget of %d.\n' \
-    "$name" $result $((SECONDS / 60)) $((SECONDS % 60)) $verdict "$minutes"
+    "$name" "$result" $((SECONDS / 60)) $((SECONDS % 60)) "$verdict" "$minutes"
 exit $status

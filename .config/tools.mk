@@ -1,7 +1,10 @@
-# The tools that tests and lints need beyond Rust. `make test` needs none of them.
+# What the suites and the Makefile need beyond Rust. `make test` needs none of it.
+
+# macOS has make 3.81, which ignores .SHELLFLAGS.
+SHELL := /bin/bash -eu -o pipefail
 
 # What does not depend on the checkout is kept here, each version in a folder of its own.
-CACHE := $(shell .config/make/cache_folder.sh)
+CACHE := $(shell .config/cache_folder.sh)
 # The name of a target cannot have a space, which that of a home folder may.
 CACHE := $(if $(word 2,$(CACHE)),target/cache,$(CACHE))
 
@@ -12,32 +15,27 @@ conda_install = @if command -v micromamba >/dev/null; then \
 	else echo "make: micromamba is missing, so these cannot be installed: $(1)" >&2; fi
 conda_folder = $(CACHE)/tools/$(subst =,-,$(subst $() ,_,$(1)))
 
-TEMPORAL_PACKAGES := temporalio-cli=1.7.0
-TEMPORAL := $(call conda_folder,$(TEMPORAL_PACKAGES))/installed
-TEMPORAL_CLI = $(abspath $(dir $(TEMPORAL))bin/temporal)
-$(TEMPORAL):
-	$(call conda_install,$(TEMPORAL_PACKAGES))
+# Gives the folder of the prerequisite a name without versions, in target/tools.
+link = @mkdir -p target/tools && ln -sfn $(abspath $(1)) target/tools/$@
 
-RABBITMQ_PACKAGES := rabbitmq-server=4.2.5
-RABBITMQ := $(call conda_folder,$(RABBITMQ_PACKAGES))/installed
-RABBITMQ_BIN = $(abspath $(dir $(RABBITMQ))bin)
-$(RABBITMQ):
-	$(call conda_install,$(RABBITMQ_PACKAGES))
-
+TEMPORAL := temporalio-cli=1.7.0
+RABBITMQ := rabbitmq-server=4.2.5
 # Without micromamba, tests take these from the PATH.
-KUBERNETES_PACKAGES := kubernetes-server=1.34.3 kubernetes-client=1.34.3 kubernetes-helm=4.2.0 etcd=3.4.16
-KUBERNETES_TOOLS := $(call conda_folder,$(KUBERNETES_PACKAGES))
-$(KUBERNETES_TOOLS)/installed:
-	$(call conda_install,$(KUBERNETES_PACKAGES))
-
-.PHONY: kubernetes-programs
-kubernetes-programs: $(KUBERNETES_TOOLS)/installed
-
+KUBERNETES := kubernetes-server=1.34.3 kubernetes-client=1.34.3 kubernetes-helm=4.2.0 etcd=3.4.16
 # actionlint checks the steps' commands with shellcheck.
-WORKFLOW_PACKAGES := actionlint=1.7.12 shellcheck=0.11.0
-WORKFLOW_TOOLS := $(call conda_folder,$(WORKFLOW_PACKAGES))
-$(WORKFLOW_TOOLS)/installed:
-	$(call conda_install,$(WORKFLOW_PACKAGES))
+SHELL_LINTERS := actionlint=1.7.12 shellcheck=0.11.0
+
+define conda_tool
+.PHONY: $(1)
+$(1): $(call conda_folder,$($(2)))/installed
+	$$(call link,$$(<D))
+$(call conda_folder,$($(2)))/installed:
+	$$(call conda_install,$$($(2)))
+endef
+$(eval $(call conda_tool,temporal,TEMPORAL))
+$(eval $(call conda_tool,rabbitmq,RABBITMQ))
+$(eval $(call conda_tool,kubernetes,KUBERNETES))
+$(eval $(call conda_tool,shell,SHELL_LINTERS))
 
 # Finds the licences of crates, for the packages of a release. deploy/Dockerfile has the same version.
 # The tool runs rarely, so it gets the shorter, unoptimised build.
@@ -46,6 +44,14 @@ NOTICES_TOOL := $(CACHE)/tools/$(subst @,-,$(NOTICES_CRATE))/bin/cargo-bundle-li
 $(NOTICES_TOOL):
 	CARGO_PROFILE_DEV_DEBUG=false cargo install --debug --locked $(NOTICES_CRATE) --root $(dir $(@D))
 
+.PHONY: target/dist/THIRD-PARTY-NOTICES.txt
+target/dist/THIRD-PARTY-NOTICES.txt: $(NOTICES_TOOL)
+	PATH="$(abspath $(<D)):$$PATH" deploy/packages/notices.py $@
+
+# The tuned binary of a release.
+target/dist/turnstile: Cargo.toml Cargo.lock $(addprefix deploy/packages/,program.sh training.sh compile.sh static_glibc.c) $(shell find src -type f)
+	deploy/packages/program.sh
+
 # promtool comes from Debian's package, which is unpacked and not installed.
 PROMETHEUS := $(CACHE)/tools/prometheus-debian-$(firstword $(subst /, ,$(shell cat /etc/debian_version 2>/dev/null)))
 $(PROMETHEUS):
@@ -53,11 +59,13 @@ $(PROMETHEUS):
 	@cd $@.partial && { apt-get download -qq prometheus || { apt-get update -qq && apt-get download -qq prometheus; }; } && dpkg -x prometheus_*.deb .
 	@mv $@.partial $@
 
+.PHONY: prometheus
+prometheus: $(PROMETHEUS)
+	$(call link,$<)
+
 # Succeeds if Python can create environments. Debian has that part in a package of its own.
 HAS_VENV := { python3 -c 'import ensurepip' 2>/dev/null || \
 	{ command -v python3 >/dev/null && [ "$$(id -u)" = 0 ] && apt-get update -qq && apt-get install -qqy python3-venv; }; }
-
-PYTHON_TOOLS := $(abspath clients/python/.venv/bin)
 
 # The environment of all tests and lints in Python, except for schemathesis and the minimal client.
 # Most of its modules are never imported, so pip does not compile them.
@@ -68,19 +76,37 @@ clients/python/.venv/installed: clients/python/pyproject.toml tests/support/pyth
 	@cd clients/python && .venv/bin/pip install -q --disable-pip-version-check --no-compile --editable . --group dev -r ../../tests/support/python/requirements.txt
 	@touch $@
 
+.PHONY: python
+python: clients/python/.venv/installed
+
+# Creates an environment of Python beside the target, with these arguments of `pip install`.
+pip_install = python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check $(1) && touch $@
+
+.PHONY: minimal-client
+minimal-client: target/minimal-client/installed
+target/minimal-client/installed: tests/clients/minimal_client/requirements.txt
+	$(call pip_install,-r $<)
+
+target/picture/installed:
+	$(call pip_install,rich==15.0.0)
+
 # Tries the HTTP surface by its description.
-SCHEMATHESIS := target/schemathesis
 .PHONY: schemathesis
-schemathesis:
-	@if cmp -s tests/surfaces/http/requirements.txt $(SCHEMATHESIS)/installed; then :; \
-	elif $(HAS_VENV); then \
-		python3 -m venv $(SCHEMATHESIS); \
-		$(SCHEMATHESIS)/bin/pip install -q --disable-pip-version-check -r tests/surfaces/http/requirements.txt; \
-		cp tests/surfaces/http/requirements.txt $(SCHEMATHESIS)/installed; \
-	else \
-		echo "make: schemathesis needs Python 3.10 with venv; its test will be skipped" >&2; \
-		[ "$${TURNSTILE_TEST_STRICT:-}" != 1 ]; \
-	fi
+schemathesis: target/schemathesis/installed
+target/schemathesis/installed: tests/surfaces/http/requirements.txt
+	$(call pip_install,-r $<)
+
+# The other limiters of `make bench`, which skips the rows of those that are missing.
+THROTTLECRAB_VERSION := 0.4.40
+.PHONY: peers
+peers: target/peers/python/installed target/peers/throttlecrab/$(THROTTLECRAB_VERSION)
+target/peers/python/installed: benches/peers/python/requirements.txt
+	{ $(call pip_install,-r $<); } || echo "make: the packages of $< can't be installed" >&2
+# Without protoc, the build would fail only after minutes.
+target/peers/throttlecrab/$(THROTTLECRAB_VERSION):
+	{ command -v protoc >/dev/null && \
+		cargo install --locked --root $(@D) throttlecrab-server@$(@F) && touch $@; \
+	} || echo "make: throttlecrab can't be installed; its build needs protoc" >&2
 
 # The packages work without their install scripts.
 NPM_CI := npm ci --no-audit --no-fund --ignore-scripts
@@ -116,16 +142,16 @@ $(TYPESCRIPT_EXAMPLES): $(TYPESCRIPT_DIST) $(TYPESCRIPT)/examples/node_modules/i
 	cd $(TYPESCRIPT)/examples && npm run --silent build
 	@touch $@
 
-.PHONY: typescript-client
-typescript-client: $(TYPESCRIPT_DIST)
+.PHONY: typescript
+typescript: $(TYPESCRIPT_DIST)
 
-.PHONY: typescript-tests-build
-typescript-tests-build: $(TYPESCRIPT_DIST) $(TYPESCRIPT_TESTS) $(TYPESCRIPT_EXAMPLES)
+.PHONY: typescript-tests
+typescript-tests: $(TYPESCRIPT_DIST) $(TYPESCRIPT_TESTS) $(TYPESCRIPT_EXAMPLES)
 
 CONNECTORS_WORKER := examples/connectors-worker
 
-.PHONY: connectors-worker-build
-connectors-worker-build: $(CONNECTORS_WORKER)/build/built $(TEMPORAL)
+.PHONY: connectors-worker
+connectors-worker: $(CONNECTORS_WORKER)/build/built
 
 $(CONNECTORS_WORKER)/build/built: $(TYPESCRIPT_DIST) $(TYPESCRIPT_TESTS) $(CONNECTORS_WORKER)/node_modules/installed $(shell find $(addprefix $(CONNECTORS_WORKER)/,src scenario tsconfig.json))
 	cd $(CONNECTORS_WORKER) && npm run --silent build
@@ -133,7 +159,14 @@ $(CONNECTORS_WORKER)/build/built: $(TYPESCRIPT_DIST) $(TYPESCRIPT_TESTS) $(CONNE
 
 # The clients of platforms, which know nothing of Turnstile.
 .PHONY: sdks
-sdks: clients/python/.venv/installed tests/platforms/sdks/node_modules/installed
+sdks: python tests/platforms/sdks/node_modules/installed
 
-.PHONY: test-tools
-test-tools: sdks typescript-tests-build $(NODE_PROJECTS:=/node_modules/installed) $(TEMPORAL) $(PROMETHEUS) kubernetes-programs
+.PHONY: frameworks
+frameworks: tests/clients/frameworks/node_modules/installed
+
+.PHONY: web-ui
+web-ui: tests/surfaces/ui/node_modules/installed
+
+# What the short suites and the lints need. CI installs it before they run side by side.
+.PHONY: for-ci
+for-ci: python typescript-tests $(NODE_PROJECTS:=/node_modules/installed) temporal prometheus kubernetes shell

@@ -7,13 +7,14 @@ FROM ${BUILD_IMAGE} AS build
 WORKDIR /src
 RUN cargo install --debug --locked cargo-bundle-licenses@5.0.0
 COPY . .
-RUN rustup component add llvm-tools \
-    && deploy/packages/notices.py target/dist/THIRD-PARTY-NOTICES.txt \
-    && deploy/packages/program.sh
+# With `cli`, the binary also has the lab: `demo`, `load` and `check`.
+ARG COMMANDS=commands
+RUN deploy/packages/notices.py target/release/THIRD-PARTY-NOTICES.txt \
+    && PROFILE=release deploy/packages/compile.sh
 
 FROM ${BASE_IMAGE}
-COPY --from=build /src/target/dist/turnstile /usr/bin/turnstile
-COPY --from=build /src/LICENSE /src/target/dist/THIRD-PARTY-NOTICES.txt /usr/share/doc/turnstile/
+COPY --from=build /src/target/release/turnstile /usr/bin/turnstile
+COPY --from=build /src/LICENSE /src/target/release/THIRD-PARTY-NOTICES.txt /usr/share/doc/turnstile/
 USER 65532:65532
 EXPOSE 7878 7978
 ENTRYPOINT ["/usr/bin/turnstile"]

@@ -3,8 +3,9 @@
 #   curl 127.0.0.1:8080/_report     the calls that the platform has refused: none
 # The first node serves programs on this machine at 127.0.0.1:7878.
 x-node: &node
-  image: turnstile
-  build: {context: .., dockerfile: deploy/Dockerfile}
+  image: turnstile-lab
+  # The workers and the platform are commands of the lab.
+  build: {context: .., dockerfile: deploy/Dockerfile, args: {COMMANDS: cli}}
   read_only: true
   environment: &settings
     TURNSTILE_MEMORY: "true"
@@ -33,14 +34,14 @@ services:
   node-3: *node
   platform:
     # Not read-only: Compose copies the config into the container.
-    image: turnstile
+    image: turnstile-lab
     # It ends with its standard input.
     stdin_open: true
     ports: ["127.0.0.1:8080:8080"]
     configs: [{source: platforms, target: /platforms.toml}]
     command: [platform, --limits, /platforms.toml, --listen, "0.0.0.0:8080"]
   worker:
-    image: turnstile
+    image: turnstile-lab
     read_only: true
     depends_on: [node-1, node-2, node-3, platform]
     restart: unless-stopped

@@ -1,7 +1,5 @@
 #!/usr/bin/env bash
 # Prints the path of a `turnstile` binary that is as new as its sources, the optimised one if possible.
-#
-# usage: program.sh COMMAND…, which builds target/debug/turnstile
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -16,10 +14,6 @@ for program in target/{release,debug}/turnstile; do
     fi
 done
 
-if [ ! -e "$program" ]; then
-    cores=$(getconf _NPROCESSORS_ONLN)
-    echo "Compiling the program. The first time, this takes about $((2 + 4 / cores)) minutes" \
-        "on $cores cores." >&2
-fi
-"$@" >&2
+[ -e "$program" ] || deploy/packages/announce.sh debug
+.config/cargo.sh binary >&2
 echo "$program"

@@ -10,7 +10,7 @@ on:
       - .github/workflows/packages.yml
       - Cargo.lock
       - Makefile
-      - .config/make/**
+      - .config/**
       - deploy/*.sh
       - deploy/packages/**
       - tests/deployment/packages/**
@@ -71,7 +71,7 @@ jobs:
         run: make dist
       - name: Collect the sources that the licence of glibc requires
         if: runner.os == 'Linux'
-        run: make dist-sources
+        run: deploy/packages/sources.sh target/dist/THIRD-PARTY-NOTICES.txt target/sources
       - name: Run a cluster, and kill a node
         env:
           CLUSTER_PROGRAM: target/dist/turnstile
@@ -84,7 +84,7 @@ jobs:
       - name: Run the demo
         run: target/dist/turnstile demo
       - name: Install the packages, and from git
-        run: make test-packages-long TURNSTILE_BIN=target/dist/turnstile
+        run: make test SUITE=packages LONG=1 PART=installs TURNSTILE_BIN=target/dist/turnstile
 
       - uses: actions/upload-artifact@v5
         with:

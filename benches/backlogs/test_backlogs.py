@@ -1,4 +1,4 @@
-"""The short form of `make test-backlogs-long`. It shares the machine, so it bounds no time."""
+"""The short form of `make bench PART=backlogs`. It shares the machine, so it bounds no time."""
 
 from pathlib import Path
 

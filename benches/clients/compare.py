@@ -1,7 +1,7 @@
 """Compares the clients with those of another checkout, in turns at one node.
 
 Usage: ``TURNSTILE_BIN=BINARY python compare.py CHECKOUT [CASE...]``. Both checkouts need
-``make typescript-client``.
+``npm run build``.
 """
 
 from __future__ import annotations

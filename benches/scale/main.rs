@@ -2,7 +2,7 @@
 //! than the size.
 //!
 //! Prints the results next to their targets and asserts nothing. To run one part:
-//! `make scale PART=keys`. `TURNSTILE_BIN=target/dist/turnstile` measures the program of a release.
+//! `make bench PART=scale ONLY=keys`.
 
 #![allow(
     clippy::disallowed_methods,
@@ -14,16 +14,13 @@
     reason = "a benchmark reads the clock and panics on an unexpected result"
 )]
 
-mod allocations;
 mod clients;
-mod clocks;
 mod cluster;
 mod commits;
 mod distance;
 mod holders;
 mod idle;
 mod keys;
-mod locks;
 #[path = "../machine/mod.rs"]
 mod machine;
 mod nodes;
@@ -34,7 +31,6 @@ mod scopes;
 mod session;
 #[path = "../../tests/support/mod.rs"]
 mod support;
-mod tracked;
 mod waiters;
 
 /// The allocator of the binary, for the parts that measure in this process.
@@ -60,12 +56,6 @@ fn main() {
         if is_wanted("keys") {
             keys::measure().await;
         }
-        if is_wanted("locks") {
-            locks::measure();
-        }
-        if is_wanted("tracked") {
-            tracked::measure().await;
-        }
         if is_wanted("waiters") {
             waiters::measure().await;
         }
@@ -75,9 +65,6 @@ fn main() {
         if is_wanted("clients") {
             clients::measure().await;
         }
-        if is_wanted("allocations") {
-            allocations::measure().await;
-        }
         if is_wanted("nodes") {
             nodes::measure().await;
         }
@@ -86,9 +73,6 @@ fn main() {
         }
         if is_wanted("distance") {
             distance::measure().await;
-        }
-        if is_wanted("clocks") {
-            clocks::measure().await;
         }
         if is_wanted("idle") {
             idle::measure().await;

@@ -54,10 +54,11 @@ class BinaryHook(BuildHookInterface[Any]):
         elif shutil.which("cargo") is None:
             problem = "cargo is not on the PATH"
         else:
+            subprocess.run([repository / "deploy/packages/announce.sh", "install"], check=False)
             # An attribute, so that the folder lasts until the wheel is written.
             self._prefix = TemporaryDirectory()
             command = ["cargo", "install", "--path", str(repository), "--root", self._prefix.name]
-            command += ["--locked", "--features", "cli,kubernetes", "--profile", "dist"]
+            command += ["--locked", "--features", "cli,kubernetes"]
             if subprocess.run(command, check=False).returncode == 0:
                 return f"{self._prefix.name}/bin/turnstile"
             problem = "cargo could not compile it"

@@ -1,4 +1,4 @@
-/** The settings of `make lint-scripts`, which runs in the root of the repository. */
+/** The settings of `make lint PART=scripts`, which runs in the root of the repository. */
 import js from "@eslint/js";
 import { defineConfig } from "eslint/config";
 import tseslint from "typescript-eslint";

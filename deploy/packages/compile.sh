@@ -1,5 +1,7 @@
 #!/usr/bin/env bash
-# Compiles the program of a release once: compile.sh [CARGO_FLAG ...] -- [RUSTC_FLAG ...].
+# Compiles the binary of a release once: compile.sh [CARGO_FLAG ...] -- [RUSTC_FLAG ...].
+#
+# PROFILE=release compiles it as for installing. COMMANDS=commands leaves out the lab.
 #
 # On Linux it is linked statically, so it needs no C library where it runs. Only the last crate
 # gets these flags: procedural macros cannot be static, and other builds can share the rest.
@@ -18,7 +20,5 @@ if [ "$(uname -s)" = Linux ]; then
             -Clink-arg=-Wl,-u,__nss_configure_lookup,-u,dlsym,-u,getrandom
     fi
 fi
-# The program is smaller, and takes less CPU time for a call. This is not in the profile, with which
-# users compile too, because the link needs 4 GB of memory.
-export CARGO_PROFILE_DIST_LTO=fat
-exec cargo rustc --profile dist --locked --features cli,kubernetes,jemalloc --bin turnstile "$@"
+exec cargo rustc --profile "${PROFILE:-dist}" --locked --features "${COMMANDS:-cli}" \
+    --features kubernetes,jemalloc --bin turnstile "$@"

@@ -67,7 +67,8 @@ def read(path: Path) -> str:
 
 
 def crates(host: str) -> list[Component]:
-    (features,) = re.findall(r"--features (\S+)", read(ROOT / "deploy/packages/compile.sh"))
+    (others,) = re.findall(r"--features (\w\S+)", read(ROOT / "deploy/packages/compile.sh"))
+    features = f"{os.environ.get('COMMANDS', 'cli')},{others}"
     flags = ["--locked", "--features", features]
     # The tool also lists macros, and the dependencies of other systems and of unused features.
     tree = output("cargo", "tree", *flags, "--edges=normal,no-proc-macro", "--prefix=none")

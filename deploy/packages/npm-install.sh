@@ -19,8 +19,8 @@ binary='' problem=''
 if [ $# -eq 0 ]; then
     if ! command -v cargo >/dev/null; then
         problem="cargo is not on the PATH"
-    elif cargo install --path "$root" --root "$work" --locked --features cli,kubernetes \
-        --profile dist; then
+    elif "$root/deploy/packages/announce.sh" install &&
+        cargo install --path "$root" --root "$work" --locked --features cli,kubernetes; then
         binary="$work/bin/turnstile"
     else
         problem="cargo could not compile it"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the program of a release, target/dist/turnstile. `make dist` and the Dockerfile call it.
+# Builds the program of a release, target/dist/turnstile. `make dist` calls it.
 #
 # Compiles twice. The first program records which functions a cluster runs. The second program is
 # optimised for them: it takes a quarter less processor time for a grant. They are also stored next
@@ -14,6 +14,8 @@ host=$(rustc -vV | sed -n 's/^host: //p')
 profdata=${LLVM_PROFDATA:-$(rustc --print sysroot)/lib/rustlib/$host/bin/llvm-profdata}
 work=target/profile
 readonly host profdata work
+
+deploy/packages/announce.sh dist
 
 # With --target, RUSTFLAGS do not apply to build scripts.
 build() { # NAME RUSTFLAGS [LINK_FLAG ...]

@@ -9,13 +9,9 @@ use std::fmt;
 use std::ops::Deref;
 use std::sync::Arc;
 
-#[cfg(debug_assertions)]
 type Pointee<T> = dyn Borrow<T> + Send + Sync;
-#[cfg(not(debug_assertions))]
-type Pointee<T> = T;
 
-/// An `Arc` that hides its value behind a trait object in debug builds. Release builds have a plain
-/// `Arc`, and so no virtual call.
+/// An `Arc` that hides its value behind a trait object.
 pub struct OpaqueArc<T>(Arc<Pointee<T>>);
 
 impl<T: Send + Sync + 'static> OpaqueArc<T> {

@@ -139,7 +139,7 @@ fn outages(runs: usize, leads: bool) -> Duration {
     median
 }
 
-/// `make test-failover-long` bounds each of many pauses.
+/// `make bench PART=failover` bounds each of many pauses.
 mod timed {
     use super::ConnectionOwner::{Killed, Survivor};
     use super::{Duration, MAX_OUTAGE, Worker, outage};
@@ -166,7 +166,7 @@ mod timed {
 }
 
 #[test]
-#[ignore = "takes minutes: `make test-failover-long`"]
+#[ignore = "takes minutes: `make bench PART=failover`"]
 fn owners_that_are_killed_repeatedly_are_replaced_quickly() {
     const MEDIAN: Duration = Duration::from_millis(800);
     let runs = std::env::var("TURNSTILE_TEST_RUNS")

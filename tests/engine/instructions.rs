@@ -41,7 +41,7 @@ use turnstile_engine::scheduling::throttle::{Acquire, Now, Patience, Throttle, T
 /// It is compiled here, because this program is optimised, and its own crate is not.
 #[path = "../../src/core/wire/codec.rs"]
 mod codec;
-#[path = "../../benches/rig/mod.rs"]
+#[path = "../support/rig.rs"]
 mod rig;
 #[path = "../support"]
 mod support {

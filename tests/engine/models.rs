@@ -1,4 +1,4 @@
-//! The model checker, which `make test-model-long` runs.
+//! The model checker, which `make test SUITE=model LONG=1` runs.
 
 #![allow(
     clippy::expect_used,
@@ -13,3 +13,8 @@
 )]
 
 mod model;
+#[path = "../support"]
+mod support {
+    #[expect(dead_code, reason = "the simulator uses the rest")]
+    pub(crate) mod seeds;
+}

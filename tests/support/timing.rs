@@ -1,7 +1,7 @@
 //! Bounds on real time, which only an idle machine can keep.
 //!
 //! A few tests exist for such a bound. Their paths contain `timed::`, and they run alone. All other
-//! tests enforce theirs only with `TURNSTILE_TEST_TIMED=1`, which `make test-timed-long` sets.
+//! tests enforce theirs only with `TURNSTILE_TEST_TIMED=1`, which `make bench PART=failover` sets.
 
 use std::future::poll_fn;
 use std::ops::Range;

@@ -84,7 +84,7 @@ impl Tool {
             Self::Redis => "Redis: apt-get install redis-server",
             Self::Etcd => "etcd: apt-get install etcd-server",
             Self::Throttlecrab => {
-                "throttlecrab: apt-get install protobuf-compiler, and make bench-peers compiles it"
+                "throttlecrab: apt-get install protobuf-compiler, and make bench compiles it"
             }
             // Installing the package would start its service.
             Self::Nginx => {
@@ -92,10 +92,10 @@ impl Tool {
             }
             Self::Wrk => "wrk: apt-get install wrk",
             Self::NodePackages => {
-                "packages of Node.js: install Node 26 with npm, and make bench-peers adds them"
+                "packages of Node.js: install Node 26 with npm, and make bench adds them"
             }
             Self::PythonPackages => {
-                "packages of Python: apt-get install python3-venv, and make bench-peers adds them"
+                "packages of Python: apt-get install python3-venv, and make bench adds them"
             }
         }
     }

@@ -23,7 +23,7 @@ fn main() -> Result<ExitCode, Box<dyn Error>> {
             fs::read(target.join(name)).is_ok_and(|current| current == *content)
         };
         if !generated.iter().all(is_current) {
-            eprintln!("src/core/wire/v1 differs from proto/: run `make proto`");
+            eprintln!("src/core/wire/v1 differs from proto/: run `make generate`");
             return Ok(ExitCode::FAILURE);
         }
         return Ok(ExitCode::SUCCESS);

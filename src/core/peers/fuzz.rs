@@ -1,4 +1,4 @@
-//! The decoders of all messages from other nodes, for `make test-fuzz-long`.
+//! The decoders of all messages from other nodes, for `make test SUITE=fuzz`.
 
 use prost::Message as _;
 

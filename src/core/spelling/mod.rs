@@ -21,7 +21,7 @@ pub use self::{
 pub use crate::engine::base::redaction::{Redacted, printable, safe_message, without_secrets};
 pub use crate::engine::model::spelling::{RESERVE_FORMS, duration, limit, limits, reserve, switch};
 
-/// Runs every parser on `bytes`: see `make test-fuzz-long`.
+/// Runs every parser on `bytes`: see `make test SUITE=fuzz`.
 #[cfg(fuzzing)]
 pub fn parse_all(bytes: &[u8]) {
     let bound = FileBound { kind: "an input", mebibytes: 16 };

@@ -224,7 +224,7 @@ pub async fn serve_with_bounds(
     serve_until(shutdown, server, &api, drain, health).await;
 }
 
-/// The routes of a node, for requests without a connection: see `make test-fuzz-long`.
+/// The routes of a node, for requests without a connection: see `make test SUITE=fuzz`.
 #[cfg(fuzzing)]
 pub async fn routes(api: &ApiServices) -> axum::Router {
     let draining = Box::leak(Box::new(watch::Sender::new(false))).subscribe();

@@ -1,4 +1,4 @@
-# The bugs that `make test-conformance-mutants-long` plants, one at a time, in a copy of each
+# The bugs that `make test SUITE=planted PART=clients` plants, one at a time, in a copy of each
 # client. Each replaces a text that occurs once in its file, and the case of its kind must then
 # fail.
 

@@ -4,7 +4,7 @@ import random
 from itertools import combinations, product
 
 import pytest
-from harness import IS_LONG
+from harness import IS_LONG, SEED
 
 from comparison import compare
 from service import QUEUES, TEMPORAL, step
@@ -29,7 +29,7 @@ WINDOW = 2
 def cover(values):
     """Chooses settings greedily until each pair of values is in one of them."""
     candidates = list(product(*([(name, it) for it in each] for name, each in values.items())))
-    random.Random(1).shuffle(candidates)
+    random.Random(SEED).shuffle(candidates)
     pairs = {candidate: set(combinations(candidate, 2)) for candidate in candidates}
     missing = set().union(*pairs.values())
     while missing:
@@ -54,7 +54,7 @@ def jobs_of(setting):
 
     A second platform has ample capacity, and comes first. A third one is scarce, and comes last.
     """
-    rng, customers, locks = random.Random(1), setting["customers"], setting["locks"]
+    rng, customers, locks = random.Random(SEED), setting["customers"], setting["locks"]
     limit = max(16 // customers, 2)
     is_serial = customers > 1 and (locks or setting["slots"] == 1)
     jobs = []

@@ -160,7 +160,7 @@ async fn places_and_quotas_hold_under_faults() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "takes a minute: `make test-chaos-long`"]
+#[ignore = "takes a minute: `make test SUITE=chaos LONG=1`"]
 async fn no_fault_breaks_a_hold_or_a_quota() {
     if !"Holds".contains(&std::env::var("TURNSTILE_TEST_NEMESIS").unwrap_or_default()) {
         return;

@@ -59,7 +59,7 @@ mod timed {
 }
 
 #[test]
-#[ignore = "takes minutes: `make test-chaos-long`"]
+#[ignore = "takes minutes: `make test SUITE=chaos LONG=1`"]
 fn no_fault_breaks_a_promise() {
     let seed = seed();
     let name_part = std::env::var("TURNSTILE_TEST_NEMESIS").unwrap_or_default();

@@ -36,7 +36,7 @@ pub(crate) fn plant() {
 }
 
 #[test]
-#[ignore = "takes minutes: `make test-mutants-long`"]
+#[ignore = "takes minutes: `make test SUITE=planted`"]
 fn planted_faults_are_found() {
     let mut missed = Vec::new();
     for (fault, nemesis) in DETECTED_BY {

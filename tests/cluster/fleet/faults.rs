@@ -247,7 +247,7 @@ async fn voters_that_are_cut_off_stop_granting_before_their_successor_begins() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "takes minutes: `make test-chaos-long`"]
+#[ignore = "takes minutes: `make test SUITE=chaos LONG=1`"]
 async fn no_fault_breaks_a_promise_of_healing() {
     let name_part = std::env::var("TURNSTILE_TEST_NEMESIS").unwrap_or_default();
     for fault in ALL.into_iter().filter(|fault| format!("{fault:?}").contains(&name_part)) {

@@ -166,7 +166,7 @@ async fn kill_founder_too() -> Duration {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "takes minutes: `make test-fleet-long`"]
+#[ignore = "takes minutes: `make test SUITE=chaos LONG=1`"]
 async fn the_proof_of_a_successor_outlives_its_founder() {
     let outages = in_groups(runs(9), 3, async |_| kill_founder_too().await).await;
     println!("the founder of the successor dies too: granted again after {outages:.1?}");
@@ -174,7 +174,7 @@ async fn the_proof_of_a_successor_outlives_its_founder() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "takes minutes: `make test-fleet-long`"]
+#[ignore = "takes minutes: `make test SUITE=chaos LONG=1`"]
 async fn every_fleet_heals_in_time() {
     for (storage, stay_listed) in [(&[][..], false), (&["--memory"], false), (&[], true)] {
         let trial = async move |_| kill_majority(storage, stay_listed).await.outage;

@@ -104,7 +104,7 @@ async fn a_cluster_that_ends_hands_its_ledger_over_or_takes_no_newcomer() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "takes minutes: `make test-fleet-long`"]
+#[ignore = "takes minutes: `make test SUITE=chaos LONG=1`"]
 async fn no_fleet_stays_down_when_all_pods_are_replaced() {
     for heal in ["--heal=true", "--heal=false"] {
         replace_all_with_delays(heal, runs(200), LONGEST_DELAY).await;

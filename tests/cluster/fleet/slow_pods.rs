@@ -318,7 +318,7 @@ async fn measure(fault: Fault) -> Option<bool> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "takes minutes: `make test-chaos-long`"]
+#[ignore = "takes minutes: `make test SUITE=chaos LONG=1`"]
 async fn no_fault_breaks_a_promise_to_healthy_pods() {
     let name_part = std::env::var("TURNSTILE_TEST_NEMESIS").unwrap_or_default();
     let mut failed = Vec::new();

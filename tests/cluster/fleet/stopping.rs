@@ -133,7 +133,7 @@ async fn deploy(apart: Duration) -> Duration {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "takes minutes: `make test-days-long`"]
+#[ignore = "takes minutes: `make test SUITE=chaos LONG=1`"]
 async fn new_pods_wait_at_most_two_seconds_when_the_old_ones_are_killed() {
     let mut waits = Vec::new();
     for apart in [Duration::ZERO, Duration::from_secs(1)].into_iter().cycle().take(runs(10)) {

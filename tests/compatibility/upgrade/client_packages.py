@@ -62,7 +62,7 @@ def run_python(package: Path, *arguments: str | Path, cwd: Path, **variables: st
 
 def typescript_package(release: Release | None = None) -> Path:
     """Today's package, which make has built, or a release's without types, which is built once."""
-    assert (_TYPESCRIPT / "dist").exists(), "today's client is not built: use `make test-upgrade`"
+    assert (_TYPESCRIPT / "dist").exists(), "today's client is not built: use `make test`"
     if release is None:
         return _TYPESCRIPT
     package = _BUILDS / release.commit

@@ -32,7 +32,7 @@ if [ "$wanted" = source ]; then
     exit
 fi
 
-cached=$(.config/make/cache_folder.sh)/releases/$commit-$(rustc -vV | git hash-object --stdin | cut -c -12)
+cached=$(.config/cache_folder.sh)/releases/$commit-$(rustc -vV | git hash-object --stdin | cut -c -12)
 if [ ! -x "$cached/turnstile" ]; then
     source=$(tests/compatibility/upgrade/release.sh source "$commit")
     echo "Compiling release $commit. This takes a few minutes, once." >&2
@@ -47,7 +47,7 @@ if [ ! -x "$cached/turnstile" ]; then
         printf '[profile.dev.package.%s]\ndebug-assertions = false\n' "$crate" >>"$manifest"
     done
     # All suites share the cached program, and those with an API server need its client.
-    features=$(make --no-print-directory cargo-flags WITH_KUBERNETES=1 | sed 's/.*--features //' |
+    features=$(WITH_KUBERNETES=1 .config/cargo.sh flags | sed 's/.*--features //' |
         tr , '\n' | grep -xFf <(sed -n 's/ = \[.*//p' "$manifest") | paste -sd , -)
     mkdir -p "${CARGO_TARGET_DIR:-target}"
     CARGO_BUILD_BUILD_DIR=$(cd "${CARGO_TARGET_DIR:-target}" && pwd -P) CARGO_INCREMENTAL=0 \

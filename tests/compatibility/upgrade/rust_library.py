@@ -33,7 +33,7 @@ def enabled(features: dict[str, list[str]], *chosen: str) -> set[str]:
 
 def flags_of_tests() -> list[str]:
     """The flags with which `make test` calls cargo."""
-    command = ["make", "--no-print-directory", "cargo-flags"]
+    command = [".config/cargo.sh", "flags"]
     return subprocess.check_output(command, cwd=ROOT, text=True).split()
 
 

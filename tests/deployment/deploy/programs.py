@@ -11,8 +11,7 @@ from pathlib import Path
 import pytest
 from harness import ROOT
 
-_TOPICS = re.findall(r"^TOPICS := (.*)", (ROOT / "Makefile").read_text(), re.MULTILINE)[0].split()
-MAKEFILES = ["Makefile", *(f".config/make/{topic}.mk" for topic in _TOPICS)]
+MAKEFILES = ["Makefile", ".config/tools.mk"]
 VERSION = re.findall(r'^version = "(.*)"', (ROOT / "Cargo.toml").read_text(), re.MULTILINE)[0]
 PATIENCE_SECONDS = 120
 

@@ -24,11 +24,8 @@ DOCKERFILE = ROOT / "deploy/Dockerfile"
 CARGO = """#!/bin/sh -eu
 case $1 in install) exit ;; metadata | tree) exec "$REAL_CARGO" "$@" ;; esac
 "$REAL_CARGO" metadata --locked --offline --no-deps --format-version 1 >/dev/null
-while [ $# -gt 0 ]; do
-    case $1 in --profile) profile=$2 ;; --target) target=$2 ;; --target-dir) folder=$2 ;; esac
-    shift
-done
-install -D "$TURNSTILE_BIN" "$folder/$target/$profile/turnstile"
+while [ "$1" != --profile ]; do shift; done
+install -D "$TURNSTILE_BIN" "target/$2/turnstile"
 """
 
 # The real tool would have to be compiled. This one finds no text, so notices.py has to find all.
@@ -59,7 +56,7 @@ def context(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def test_the_steps_build_the_binary_and_its_notices(context: Path, tmp_path: Path) -> None:
-    tools = {"cargo": CARGO, "cargo-bundle-licenses": BUNDLE_LICENSES, "rustup": "#!/bin/sh\n"}
+    tools = {"cargo": CARGO, "cargo-bundle-licenses": BUNDLE_LICENSES}
     for name, text in tools.items():
         (tmp_path / name).write_text(text)
         (tmp_path / name).chmod(0o755)
@@ -68,8 +65,7 @@ def test_the_steps_build_the_binary_and_its_notices(context: Path, tmp_path: Pat
         "PATH": f"{tmp_path}:{os.environ['PATH']}",
         "REAL_CARGO": find("cargo"),
         "TURNSTILE_BIN": BINARY,
-        # Taking a profile would need 40 s.
-        "LLVM_PROFDATA": os.devnull,
+        **dict(argument.split("=") for argument in instructions("ARG")),
         "C_LIBRARY_NOTICES": "" if shutil.which("dpkg-query") else os.devnull,
     }
     for command in instructions("RUN"):
@@ -88,11 +84,12 @@ def test_the_steps_build_the_binary_and_its_notices(context: Path, tmp_path: Pat
     assert licence == (ROOT / "LICENSE").read_text()
     for name in ("Rust standard library", "uPlot", "openraft", "kube"):
         assert f"Component: {name} " in notices
+    assert "Component: hdrhistogram " not in notices, "only the lab needs this crate"
 
 
 def test_the_image_and_the_packages_get_their_notices_from_the_same_tool() -> None:
     (tool,) = re.findall(r"cargo-bundle-licenses@\S+", DOCKERFILE.read_text())
-    assert tool in (ROOT / ".config/make/tools.mk").read_text().split()
+    assert tool in (ROOT / ".config/tools.mk").read_text().split()
 
 
 def test_the_context_has_each_script_that_a_script_runs(context: Path) -> None:

@@ -54,7 +54,7 @@ def lines_with(pattern: re.Pattern[str], names: list[str]) -> list[str]:
 
 
 def test_nothing_needs_a_newer_bash_or_make() -> None:
-    folders = ("deploy", "deploy/*", "clients/*", "tests/*/*", ".config/make")
+    folders = ("deploy", "deploy/*", "clients/*", "tests/*/*", ".config", ".config/suites")
     scripts = [str(path) for folder in folders for path in ROOT.glob(f"{folder}/*.sh")]
     assert str(ROOT / "deploy/cluster.sh") in scripts
     assert lines_with(NEWER_BASH, [*MAKEFILES, *scripts]) == []

@@ -1,9 +1,10 @@
-"""The targets that show things: `make help`, `make logs` and `make top`."""
+"""The runner of suites, and the targets that show things: `make help`, `logs` and `top`."""
 
 from __future__ import annotations
 
 import os
 import re
+import shutil
 import signal
 import subprocess
 from pathlib import Path
@@ -11,7 +12,7 @@ from pathlib import Path
 import pytest
 from harness import BINARY, ROOT, NodeProcess, wait_until
 
-from programs import MAKEFILES, ProgramError, run
+from programs import ProgramError, run
 
 
 def make(cluster: Path, *words: str) -> list[str]:
@@ -25,25 +26,15 @@ def log(cluster: Path, node: int, text: str) -> None:
         file.write(text)
 
 
-def test_help_lists_only_the_main_targets() -> None:
+def test_help_lists_every_target() -> None:
     listed = re.findall(r"^  make (\S+)", run("make", "help"), re.MULTILINE)
-    assert {"demo", "test", "help-all"} <= set(listed)
-    assert len(listed) <= 16
-
-
-def test_help_all_lists_each_target_in_a_group_and_the_cluster_first() -> None:
-    *groups, rule = run("make", "help-all").split("\n\n")
-    assert rule.startswith("test-X is the short test")
-    assert all(re.match(r"\w.*\n  make ", group) for group in groups)
-    listed = [re.findall(r"^  make (\S+)", group, re.MULTILINE) for group in groups]
-    assert listed[0][:4] == ["cluster", "status", "top", "logs"]
-    text = "".join((ROOT / name).read_text() for name in MAKEFILES)
-    described = re.findall(r"^([\w-]+):.*## ", text, re.MULTILINE)
-    assert [target for group in listed for target in group] == described
+    defined = re.findall(r"^([a-z-]+):", (ROOT / "Makefile").read_text(), re.MULTILINE)
+    assert ["help", *listed] == defined
+    assert len(listed) <= 25
 
 
 def test_a_tier_prints_its_budget_and_keeps_its_status() -> None:
-    budget = str(ROOT / ".config/make/budget.sh")
+    budget = str(ROOT / ".config/budget.sh")
     printed = run(budget, "tier", "90", "true")
     assert re.fullmatch(r"tier has a budget of 90 .*\ntier passed in .* within .*\n", printed)
     failed = subprocess.run([budget, "tier", "90", "sh", "-c", "exit 3"], stdout=subprocess.PIPE)
@@ -51,26 +42,72 @@ def test_a_tier_prints_its_budget_and_keeps_its_status() -> None:
     assert b"tier FAILED" in failed.stdout
 
 
-def described_targets() -> set[str]:
-    return set(re.findall(r"^  make (\S+)", run("make", "help-all"), re.MULTILINE))
+SUITE = """
+SHORT_PARTS="broken sound" LONG_PARTS=sound BUDGET=1
+prepare() { :; }
+part_broken() { false; echo went on; }
+part_sound() { echo "sound with $SEED"; }
+round() { echo "round with $SEED"; [ "$SEED" -lt 2000 ]; }
+"""
 
 
-def targets_of_test_long() -> list[str]:
-    printed = run("make", "--dry-run", "run-long-tests", "MAKE=true")
-    return re.findall(r"^=== make (\S+)", printed, re.MULTILINE)
+@pytest.fixture
+def run_suite(tmp_path):
+    (tmp_path / ".config/suites").mkdir(parents=True)
+    for name in ("run_suites.sh", "suite_tools.sh"):
+        shutil.copy(ROOT / ".config" / name, tmp_path / ".config")
+    (tmp_path / ".config/suites/own.sh").write_text(SUITE)
+
+    def run_suite(suite="own", **variables):
+        command = [tmp_path / ".config/run_suites.sh", suite]
+        variables |= {"PATH": os.environ["PATH"], "HOME": str(tmp_path)}
+        done = subprocess.run(command, env=variables, capture_output=True, text=True)
+        return done.returncode, done.stdout + done.stderr
+
+    return run_suite
 
 
-def test_the_tests_in_contributing_are_targets() -> None:
-    page = (ROOT / "docs/internals/contributing.md").read_text()
-    rows = page.partition("| folder | targets |\n")[2].partition("\n\n")[0].splitlines()
-    targets = {target for row in rows for target in re.findall(r"`(.*?)`", row.split("|")[2])}
-    assert "test-sim-long" in targets
-    assert targets <= described_targets()
+def test_a_failed_command_ends_its_part_and_fails_the_run(run_suite):
+    status, printed = run_suite()
+    assert status == 1
+    assert "went on" not in printed
+    assert "sound with 1\n" in printed
+    assert re.search(r"broken +FAILED .* make test SUITE=own PART=broken\n", printed)
 
 
-def test_each_long_test_is_a_part_of_test_long() -> None:
-    long = {target for target in described_targets() if re.fullmatch("test-.+-long", target)}
-    assert long == {target for target in targets_of_test_long() if target.endswith("-long")}
+def test_rounds_have_fresh_seeds_and_a_failed_one_can_be_repeated(run_suite):
+    status, printed = run_suite(LONG="1", SEED="7")
+    assert status == 1
+    assert re.findall(r"\w+ with (\d+)", printed) == ["7", "1007", "2007"]
+    assert "make test SUITE=own LONG=1 SEED=2007 PART=round\n" in printed
+    status, printed = run_suite(LONG="1", SEED="2007", PART="round")
+    assert (status, re.findall(r"\w+ with (\d+)", printed)) == (1, ["2007"])
+
+
+def test_a_long_suite_without_time_runs_each_part_once_with_a_fresh_seed(run_suite):
+    runs = [run_suite(LONG="1", MINUTES="0") for _ in range(2)]
+    assert [status for status, _ in runs] == [0, 0]
+    (first,), (second,) = (re.findall(r"\w+ with (\d+)", printed) for _, printed in runs)
+    assert first != second
+
+
+@pytest.mark.parametrize(
+    ("variables", "message"),
+    [
+        ({"suite": "job"}, "SUITE is 'job': choose from own"),
+        ({"PART": "soak"}, "PART is 'soak': choose from broken sound"),
+        ({"LONG": "yes"}, "LONG is 'yes': must be 1"),
+        ({"SEED": "x"}, "SEED is 'x': must be a whole number"),
+    ],
+)
+def test_a_wrong_variable_is_refused_with_the_remedy(run_suite, variables, message):
+    assert run_suite(**variables) == (2, f"make: {message}\n")
+
+
+def test_the_long_suites_take_two_hours():
+    texts = [path.read_text() for path in (ROOT / ".config/suites").iterdir()]
+    budgets = [int(it) for text in texts for it in re.findall(r"(?m)^BUDGET=(\d+)", text)]
+    assert (len(budgets), sum(budgets)) == (8, 120)
 
 
 def test_logs_are_merged_by_time(tmp_path: Path) -> None:

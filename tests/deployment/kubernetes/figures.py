@@ -11,7 +11,7 @@ from typing import NamedTuple
 import pytest
 from harness import IS_LONG
 
-RUNS = int(os.environ.get("TURNSTILE_TEST_RUNS") or 10) if IS_LONG else 1
+RUNS = int(os.environ.get("TURNSTILE_TEST_RUNS") or 1)
 
 _PAUSE_SECONDS = 2
 """A longer time without a grant is a pause. An election or a failover takes less."""

@@ -17,7 +17,4 @@ class Builds:
         self.variables = {
             "CARGO_TARGET_DIR": str(folder),
             "CARGO_HOME": str(folder / "home"),
-            # `release` then equals `dist`, which long_cargo.sh replaces by it.
-            "CARGO_PROFILE_RELEASE_DEBUG": "false",
-            "CARGO_PROFILE_RELEASE_STRIP": "true",
         }

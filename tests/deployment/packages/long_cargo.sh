@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Runs the real cargo in the long test of test_installing.py, with less to compile. All installs
-# use one profile, so they share the dependencies. Turnstile's own crates are not optimised, because
-# that takes half an hour, and cargo shares none of them between a path and a git URL.
+# Runs the real cargo in the long test of test_installing.py. pip and npm share one whole build.
+# Cargo shares none of Turnstile's own crates between a path and a git URL, so from a URL they are
+# not optimised.
 set -euo pipefail
 [ "$1" = install ] || exec "$REAL_CARGO" "$@"
 
@@ -10,12 +10,6 @@ if [ "$2" = --path ]; then
     (cd "$3" && find Cargo.toml proto src -type f) | while IFS= read -r file; do
         touch -r "$LONG_CARGO_CHECKOUT/$file" "$3/$file"
     done
+    exec "$REAL_CARGO" "$@"
 fi
-arguments=()
-for argument; do
-    if [ "$argument" = dist ]; then arguments+=(release); else arguments+=("$argument"); fi
-done
-for package in turnstile turnstile-{core,engine,server}; do
-    arguments+=(--config "profile.release.package.$package.opt-level=0")
-done
-exec "$REAL_CARGO" "${arguments[@]}"
+exec "$REAL_CARGO" "$@" --config=profile.release.package.turnstile-{core,engine,server}.opt-level=0

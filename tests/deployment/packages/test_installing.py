@@ -2,7 +2,7 @@
 
 pip, npm, git and cargo are the real ones. In the short form, short_cargo.sh stops cargo before it
 compiles, and supplies a program that is already built. The clone also links to the checkout's
-node_modules. With TURNSTILE_TEST_LONG=1, which `make test-packages-long` sets, cargo compiles the
+node_modules. With TURNSTILE_TEST_LONG=1, which the long suite sets, cargo compiles the
 program, npm installs the compiler of TypeScript, npm 11, npm 12 and pnpm are all tried, and the
 tutorial and the README's Rust example run.
 """

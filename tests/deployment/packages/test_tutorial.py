@@ -36,7 +36,7 @@ if not IS_LONG:
 
     def test_the_tutorial_runs_in_rust(project: Path, with_program: dict[str, str]) -> None:
         # tests/surfaces/pages checks that the page has the text of this example.
-        assert EXAMPLE.exists(), "build the example with `make test-program`"
+        assert EXAMPLE.exists(), "`.config/cargo.sh binary --example tutorial` builds it"
         (project / "target/debug").mkdir(parents=True)
         (project / "target/debug/worker").symlink_to(EXAMPLE)
         check_tutorial("rust", project, with_program)

@@ -60,7 +60,7 @@ fn cases(cases: u32) -> Config {
     Config::with_cases(short_or_long(cases / 4, cases))
 }
 
-/// `make test-mutants-long` runs it, alone in its process.
+/// `make test SUITE=planted` runs it, alone in its process.
 #[test]
 #[cfg(feature = "planted-faults")]
 fn every_planted_fault_of_stated_limits_is_found() {

@@ -40,7 +40,7 @@
 //!
 //! [`explorations`] and [`wide_explorations`] list them. Window and delivery bound are one tick
 //! each, so a charge counts for two ticks. Batches are counted for each run, and only entries with
-//! an effect are counted. `make test-model-long` prints the number of states.
+//! an effect are counted. `make test SUITE=model LONG=1` prints the number of states.
 
 mod audit;
 mod calendar;
@@ -50,6 +50,7 @@ mod healing;
 mod holds;
 mod log;
 mod node;
+mod random_walks;
 mod reachability;
 mod trace;
 mod variant;
@@ -121,7 +122,7 @@ fn explorations() -> Vec<(&'static str, Bounds)> {
     ]
 }
 
-/// The additional explorations of `make test-model-long`.
+/// The additional explorations of `make test SUITE=model LONG=1`.
 fn wide_explorations() -> Vec<(&'static str, Bounds)> {
     vec![
         (
@@ -196,7 +197,7 @@ fn every_order_of_events_keeps_the_invariants() {
 }
 
 #[test]
-#[ignore = "takes a minute: `make test-model-long` runs it"]
+#[ignore = "takes a minute: `make test SUITE=model LONG=1` runs it"]
 fn two_faults_in_any_order_keep_the_invariants() {
     for (name, bounds) in wide_explorations() {
         explore(name, bounds, Variant::Correct, &Invariant::ALL);

@@ -232,7 +232,8 @@ fn run(seed: u64) -> Result<u64, String> {
 #[test]
 fn no_cluster_grants_what_its_predecessor_may_have_granted() {
     let count = env_number("TURNSTILE_TEST_SEEDS").unwrap_or(SEEDS);
-    let granted: Result<u64, String> = on_all_cores(0..count, run).into_iter().sum();
+    let first = env_number("TURNSTILE_TEST_FIRST").unwrap_or(0);
+    let granted: Result<u64, String> = on_all_cores(first..first + count, run).into_iter().sum();
     assert!(granted.unwrap() > 300 * count, "the successors grant too little");
 }
 

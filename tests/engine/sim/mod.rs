@@ -10,7 +10,7 @@
 //!
 //! A run has a phase with faults and a phase without, in which every call must be answered.
 //! `recorder` records what happens, and `invariants` checks it. The same seed always gives the same
-//! run: `make test-sim-long SEED=…` replays one. `following` adds a platform that reports its
+//! run: `make test SUITE=engine SEED=…` replays one. `following` adds a platform that reports its
 //! budgets.
 //!
 //! `healing` is a separate simulation: fleets of pods that lose their majority. `backlog` is
@@ -67,8 +67,9 @@ use shrink::{Size, shrink};
 use story::Story;
 
 use crate::support::seeds::{env_number, on_all_cores, silently};
+use crate::support::size::short_or_long;
 
-/// How many seeds a test run covers by default. These must find the planted faults.
+/// How many seeds a round of the long suite covers. Together they must meet every kind of event.
 const SEEDS: u64 = 300;
 
 /// For so many of them, it adds one with limits that follow.
@@ -89,7 +90,7 @@ fn tell(Report { seed, size, violation, story, .. }: &Report) {
     println!("with {calls} calls, {faults} faults, and {changes} nodes that join or leave:");
     story.iter().for_each(|event| println!("  {event}"));
     println!("  {}", what.chars().take(1_000).collect::<String>());
-    println!("again: make test-sim-long SEED={seed} SIZE={size}");
+    println!("again: make test SUITE=engine ONLY=sim::no_seed SEED={seed} SIZE={size}");
 }
 
 #[test]
@@ -105,7 +106,7 @@ fn no_seed_breaks_a_promise() {
         return;
     }
     let first = env_number("TURNSTILE_TEST_FIRST").unwrap_or(1);
-    let count = env_number("TURNSTILE_TEST_SEEDS").unwrap_or(SEEDS);
+    let count = env_number("TURNSTILE_TEST_SEEDS").unwrap_or(short_or_long(SEEDS / 3, SEEDS));
     #[expect(clippy::disallowed_methods, reason = "the speed is for humans, and decides nothing")]
     let began = std::time::Instant::now();
     let mut reports = run_all(first, count, rule);
@@ -140,6 +141,15 @@ fn no_seed_breaks_a_promise() {
     );
     assert!(count < SEEDS || coverage.is_complete(), "some events never happened: {coverage:?}");
     assert!(seeds.is_empty(), "{} seeds violate an invariant: {seeds:?}", seeds.len());
+}
+
+/// The leader removes a stopping node, whose last batch has no answer yet.
+#[test]
+fn a_removed_node_frees_the_concurrency_slots_of_its_last_batch() {
+    for seed in [436, 1116] {
+        let report = run_catching_panics(seed, QuorumRule::Joint, Size::default(), false);
+        assert_eq!(report.violation, None, "seed {seed}");
+    }
 }
 
 /// A fault must be found within this many seeds.
@@ -202,6 +212,7 @@ fn every_planted_fault_is_found() {
 }
 
 #[test]
+#[ignore = "plants a fault: `make test SUITE=planted` runs it"]
 fn wrong_quorum_rules_are_found_and_explained() {
     find_fault("NextVotersOnly", QuorumRule::NextVotersOnly).unwrap();
     // A failure that needs a rare race may vanish in every smaller run.

@@ -1,6 +1,6 @@
 """How long an urgent call waits behind a backlog, with and without headroom.
 
-`make test-margins-long` runs this file.
+`make bench PART=margins` runs this file.
 """
 
 import asyncio

@@ -83,3 +83,18 @@ def test_timed_and_long_tests_run_only_on_request(
 def test_measurements_of_workers_are_printed(pytester: pytest.Pytester) -> None:
     pytester.makepyfile(MARKED)
     pytester.runpytest_subprocess("-n1").stdout.fnmatch_lines(["*= measurements =*", "7 calls"])
+
+
+def test_a_seed_draws_the_same_tests_from_those_that_are_selected(pytester, monkeypatch):
+    pytester.makepyfile(
+        "import pytest\n@pytest.mark.parametrize('n', range(40))\ndef test_wanted(n): ...\n"
+        "@pytest.mark.parametrize('n', range(400))\ndef test_other(n): ..."
+    )
+
+    def drawn(seed):
+        monkeypatch.setenv("TURNSTILE_TEST_SEED", seed)
+        result = pytester.runpytest_subprocess("--draw", "3", "-k", "test_wanted")
+        result.assert_outcomes(passed=3, deselected=437)
+        return [line for line in result.outlines if "PASSED" in line]
+
+    assert drawn("7") == drawn("7") != drawn("8")

@@ -1,5 +1,5 @@
 //! Ordinary delays between the start of a call and its arrival, with default margins and real
-//! sockets. `make test-margins-long` runs this.
+//! sockets. `make bench PART=margins` runs this.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! What guards and headroom cost and achieve, with a platform that counts calls when they arrive.
 //!
-//! `make test-margins-long` runs the long tests, which print the tables of the guides.
+//! `make bench PART=margins` runs the long tests, which print the tables of the guides.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-/** The settings of `make lint-page`, which runs in the root of the repository. */
+/** The settings of `make lint PART=web_ui`, which runs in the root of the repository. */
 import js from "@eslint/js";
 import { defineConfig, globalIgnores } from "eslint/config";
 import tseslint from "typescript-eslint";

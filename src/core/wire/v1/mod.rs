@@ -1,4 +1,4 @@
-//! The messages and services of `turnstile.v1`, which `make proto` generates from
+//! The messages and services of `turnstile.v1`, which `make generate` generates from
 //! `proto/turnstile/v1`. They grow with the protocol, so `turnstile::api::v1` does not export them.
 
 #![allow(

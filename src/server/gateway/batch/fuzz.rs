@@ -1,5 +1,5 @@
 //! Bodies that are almost those of a platform or its clients: nothing panics, and every caller gets
-//! valid JSON. `make test-batching-long` tries many.
+//! valid JSON. `make test SUITE=fuzz` tries many.
 
 use axum::body::Bytes;
 use proptest::collection::vec;

@@ -1,1 +1,1 @@
-"""An hour in the life of four workers. docs/internals/release-check.md describes the soak."""
+"""The life of four workers. docs/internals/testing.md describes the soak."""

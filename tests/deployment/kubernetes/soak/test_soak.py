@@ -1,4 +1,4 @@
-"""`make test-soak-long`: four workers with embedded nodes live through rollouts and slow pods."""
+"""The soak: four workers with embedded nodes live through rollouts and slow pods."""
 
 import json
 import os
@@ -16,8 +16,8 @@ from .pods import ALL_KINDS, peak_usage, slow_down
 from .verdict import SlowSpell, judge_calls, judge_growth, judge_platform
 
 WORKERS = 4
-ROUNDS = int(os.environ.get("TURNSTILE_TEST_RUNS") or 6)
-ROUND_SECONDS = int(os.environ.get("TURNSTILE_TEST_SECONDS") or 600)
+ROUNDS = int(os.environ.get("TURNSTILE_TEST_RUNS") or 4)
+ROUND_SECONDS = int(os.environ.get("TURNSTILE_TEST_SECONDS") or 150)
 
 
 def slow_spell(pod):

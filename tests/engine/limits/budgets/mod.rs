@@ -85,7 +85,7 @@ fn a_backlog_uses_what_the_platform_has_and_leaves_others_theirs() {
     assert_eq!(missed, 0);
 }
 
-/// `make test-mutants-long` runs it, alone in its process.
+/// `make test SUITE=planted` runs it, alone in its process.
 #[test]
 #[cfg(feature = "planted-faults")]
 fn every_planted_fault_of_budgets_is_found() {

@@ -14,6 +14,7 @@ use turnstile_engine::model::reading::{DEFAULT_MAX_PAUSE, Reading};
 use super::generated::{Case, Load, Vendor};
 use crate::support::owner::{Owner, request};
 use crate::support::seeds::{env_number, on_all_cores};
+use crate::support::size::short_or_long;
 
 const BULK: Niceness = Niceness::new(1);
 const COMMIT: Duration = Duration::from_millis(1);
@@ -182,7 +183,8 @@ fn violation(seed: u64) -> Option<String> {
 /// are on their way by then are refused too, but the limit must not try that size again.
 #[test]
 fn a_bare_burst_bucket_costs_only_the_refusals_that_reveal_it() {
-    let seeds = 0..env_number("TURNSTILE_TEST_SEEDS").unwrap_or(200) / 3;
+    let first = env_number("TURNSTILE_TEST_FIRST").unwrap_or(0);
+    let seeds = first..first + env_number("TURNSTILE_TEST_SEEDS").unwrap_or(200) / 3;
     let found = on_all_cores(seeds, |seed| {
         let case = Case::with_bare_burst(seed);
         let [fixed, following] = ["", ":follow:leave=0%"].map(|follow| run(case, follow));
@@ -204,7 +206,7 @@ fn two_readings_of_a_lower_size_do_not_stop_a_connection_for_long() {
 #[test]
 fn follow_is_never_worse_than_the_right_fixed_limit() {
     let first = env_number("TURNSTILE_TEST_FIRST").unwrap_or(0);
-    let seeds = first..first + env_number("TURNSTILE_TEST_SEEDS").unwrap_or(200);
+    let seeds = first..first + env_number("TURNSTILE_TEST_SEEDS").unwrap_or(short_or_long(60, 200));
     let found: Vec<_> = on_all_cores(seeds, violation).into_iter().flatten().collect();
     assert!(found.is_empty(), "{} platforms:\n{}", found.len(), found.join("\n"));
 }

@@ -64,7 +64,7 @@ fn exception_all_pods_are_deleted_by_force_and_run_on_without_the_api_server() {
 }
 
 #[test]
-#[ignore = "takes seconds: `make test-model-long` runs it"]
+#[ignore = "takes seconds: `make test SUITE=model LONG=1` runs it"]
 fn more_events_in_kubernetes_never_let_two_clusters_grant() {
     let explorations: [(&str, &[Event]); 3] = [
         ("voters end, and the Lease is deleted", &[&[End("AB")], &[Start("DE")], &[DeleteLease]]),

@@ -17,8 +17,9 @@ use super::judge::Violation;
 use super::kubernetes::Source;
 use crate::sim::clock::{MILLISECOND, Moment, SECOND, nanos};
 use crate::support::seeds::{env_number, on_all_cores};
+use crate::support::size::short_or_long;
 
-/// How many days a test run covers by default.
+/// How many days a round of the long suite covers.
 const DAYS: u64 = 6;
 
 const DAY: Moment = 86_400 * SECOND;
@@ -247,7 +248,7 @@ fn live(seed: u64, heals: bool) -> Result<Moment, String> {
 #[test]
 fn no_ordinary_day_stops_a_connected_majority() {
     let first = env_number("TURNSTILE_TEST_FIRST").unwrap_or(1);
-    let count = env_number("TURNSTILE_TEST_DAYS").unwrap_or(DAYS);
+    let count = env_number("TURNSTILE_TEST_SEEDS").unwrap_or(short_or_long(2, DAYS));
     let days = on_all_cores(first..first + count, |seed| {
         let healing = live(seed, true)?;
         let without = live(seed, false).unwrap_or(DAY);
@@ -261,7 +262,10 @@ fn no_ordinary_day_stops_a_connected_majority() {
     let broken: Vec<_> = (first..).zip(&days).filter(|(_, day)| day.is_err()).collect();
     broken.iter().take(2).for_each(|(_, day)| println!("{}", day.as_ref().unwrap_err()));
     let seeds: Vec<_> = broken.iter().map(|(seed, _)| seed).collect();
-    assert!(seeds.is_empty(), "make test-days-long FIRST=… DAYS=1 repeats the days {seeds:?}");
+    assert!(
+        seeds.is_empty(),
+        "make test SUITE=engine ONLY=no_ordinary_day SEED=… repeats {seeds:?}"
+    );
     let [healing, without] = [0, 1].map(|kind| {
         let down: Vec<Moment> = days.iter().flatten().map(|day| day[kind]).collect();
         let share = 100.0 - 100.0 * down.iter().sum::<Moment>() as f64 / (count * DAY) as f64;

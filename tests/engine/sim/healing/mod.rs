@@ -78,7 +78,8 @@ fn tell(Outcome { seed, violation, story, .. }: &Outcome) {
     println!("healing, seed {seed}:");
     story.iter().for_each(|event| println!("  {event}"));
     if let Some((promise, what)) = violation {
-        println!("  breaks \"{promise}\": {what}\nagain: make test-sim-long SEED={seed}");
+        println!("  breaks \"{promise}\": {what}");
+        println!("again: make test SUITE=engine ONLY=promise_of_healing SEED={seed}");
     }
 }
 

@@ -8,7 +8,7 @@ from .measurements import MEASUREMENTS
 from .node import NodeProcess, labels, metric
 from .polling import until, wait_until
 from .ports import free_addresses, free_ports, undisturbed_listener
-from .settings import BINARY, IS_LONG, PATIENCE, ROOT, environment
+from .settings import BINARY, IS_LONG, PATIENCE, ROOT, SEED, environment
 
 __all__ = [
     "BINARY",
@@ -16,6 +16,7 @@ __all__ = [
     "MEASUREMENTS",
     "PATIENCE",
     "ROOT",
+    "SEED",
     "Cluster",
     "NodeProcess",
     "environment",

@@ -3,11 +3,13 @@
 - With ``TURNSTILE_TEST_STRICT=1`` a skip fails, unless ``tests/allowed_skips.txt`` allows it.
 - Tests with the marker ``timed`` run only if ``-m`` names it.
 - Tests with the marker ``long`` run only if ``-m`` names it, or with ``TURNSTILE_TEST_LONG=1``.
+- ``--draw N`` runs only N of the selected tests, which the seed chooses.
 - The lines of ``MEASUREMENTS`` are printed at the end, also those of pytest-xdist's workers.
 """
 
 from __future__ import annotations
 
+import random
 import re
 from collections.abc import Generator
 from typing import Any, TypeVar
@@ -15,7 +17,7 @@ from typing import Any, TypeVar
 import pytest
 
 from .measurements import MEASUREMENTS
-from .settings import IS_LONG, IS_STRICT, ROOT
+from .settings import IS_LONG, IS_STRICT, ROOT, SEED
 
 Report = TypeVar("Report", pytest.TestReport, pytest.CollectReport)
 
@@ -26,15 +28,31 @@ _MARKERS = {
 }
 
 
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--draw", type=int, metavar="N", help="run N tests, which the seed chooses")
+
+
 def pytest_configure(config: pytest.Config) -> None:
     for name, meaning in _MARKERS.items():
         config.addinivalue_line("markers", f"{name}: {meaning}")
 
 
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+# As a wrapper, it draws from the tests that `-k` and `-m` have left.
+@pytest.hookimpl(wrapper=True)
+def pytest_collection_modifyitems(
+    config: pytest.Config, items: list[pytest.Item]
+) -> Generator[None, None, None]:
     wanted = {*re.findall(r"\w+", config.option.markexpr), *(["long"] if IS_LONG else [])}
     unwanted = _MARKERS.keys() - wanted
     left_out = [item for item in items if any(map(item.get_closest_marker, unwanted))]
+    _deselect(config, items, left_out)
+    yield
+    if (count := config.option.draw) is not None:
+        surplus = max(len(items) - count, 0)
+        _deselect(config, items, random.Random(SEED).sample(items, surplus))
+
+
+def _deselect(config: pytest.Config, items: list[pytest.Item], left_out: list[pytest.Item]) -> None:
     config.hook.pytest_deselected(items=left_out)
     items[:] = [item for item in items if item not in left_out]
 

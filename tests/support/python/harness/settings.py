@@ -11,6 +11,9 @@ BINARY = str(Path(os.environ.get("TURNSTILE_BIN", ROOT / "target/debug/turnstile
 IS_LONG = bool(os.environ.get("TURNSTILE_TEST_LONG"))
 """Whether to run the long forms."""
 
+SEED = int(os.environ.get("TURNSTILE_TEST_SEED") or 1)
+"""The seed of generated loads, and of the tests that ``--draw`` selects."""
+
 IS_STRICT = os.environ.get("TURNSTILE_TEST_STRICT") == "1"
 """Whether a skipped test fails."""
 

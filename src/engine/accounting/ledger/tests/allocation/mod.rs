@@ -15,7 +15,7 @@ use crate::model::rate::RateLimit;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// These must find the planted faults. `make test-slow` runs more.
+/// These must find the planted faults. The long suite runs as many, and `make test` a fifth.
 const SEEDS: u64 = 60;
 
 fn window(count: u32, seconds: u64) -> RateLimit {
@@ -26,7 +26,9 @@ fn window(count: u32, seconds: u64) -> RateLimit {
 fn the_sum_never_exceeds_the_limit_whatever_fails() {
     let number = |name, usual| std::env::var(name).map_or(usual, |text| text.parse().unwrap());
     let first: u64 = number("TURNSTILE_TEST_FIRST", 0);
-    (first..first + number("TURNSTILE_TEST_SEEDS", SEEDS)).for_each(run_with_failures);
+    let count =
+        if std::env::var("TURNSTILE_TEST_LONG").as_deref() == Ok("1") { SEEDS } else { SEEDS / 5 };
+    (first..first + number("TURNSTILE_TEST_SEEDS", count)).for_each(run_with_failures);
 }
 
 fn run_with_failures(seed: u64) {
@@ -45,7 +47,7 @@ fn run_with_failures(seed: u64) {
 
 #[cfg(feature = "planted-faults")]
 #[test]
-#[ignore = "plants faults in the whole process: `make test-mutants-long` runs it alone"]
+#[ignore = "plants faults in the whole process: `make test SUITE=planted` runs it alone"]
 fn planted_faults_are_found() {
     use crate::base::fault::Fault;
 

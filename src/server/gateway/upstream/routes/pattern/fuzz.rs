@@ -1,4 +1,4 @@
-//! What must hold for any text as the path of a route: see `make test-fuzz-long`.
+//! What must hold for any text as the path of a route: see `make test SUITE=fuzz`.
 
 use percent_encoding::{NON_ALPHANUMERIC, percent_encode};
 

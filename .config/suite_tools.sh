@@ -1,0 +1,120 @@
+# shellcheck shell=bash disable=SC2034
+# The variables and functions that the suites share. run_suites.sh reads this file.
+
+readonly LONG_SUITES="engine model chaos kubernetes platform jobs upgrade packages"
+readonly ROOT=$PWD
+readonly TOOLS=$ROOT/target/tools
+readonly PYTHON_TOOLS=$ROOT/clients/python/.venv/bin
+readonly CARGO=$ROOT/.config/cargo.sh
+LONG=${LONG:-}
+ONLY=${ONLY:-}
+
+export PATH=$HOME/.cargo/bin:$PATH:$ROOT/target/programs/usr/sbin:$ROOT/target/programs/usr/bin
+export TEMPORAL_CLI=${TEMPORAL_CLI:-$TOOLS/temporal/bin/temporal}
+export RABBITMQ_BIN=$TOOLS/rabbitmq/bin
+# How often a trial with a measured time is repeated.
+export TURNSTILE_TEST_RUNS=${RUNS:-}
+[[ ${TURNSTILE_BIN:-/} = /* ]] || TURNSTILE_BIN=$ROOT/$TURNSTILE_BIN
+readonly BINARY=${TURNSTILE_BIN:-$ROOT/target/debug/turnstile}
+
+is_long() {
+    [ "$LONG" = 1 ]
+}
+
+# Installs or builds targets of tools.mk.
+need() { # TARGET…
+    make --silent --file "$ROOT/.config/tools.mk" --directory "$ROOT" "$@"
+}
+
+# CI sets IS_BUILT while its compiler holds the lock of the build folder.
+need_examples() { # EXAMPLE…
+    [ -n "${IS_BUILT:-}" ] || "$CARGO" binary "${@/#/--example=}"
+}
+
+need_binary() {
+    if [ -z "${TURNSTILE_BIN:-}" ]; then
+        [ -n "${IS_BUILT:-}" ] || "$CARGO" binary
+    elif [ ! -x "$BINARY" ]; then
+        echo "make: TURNSTILE_BIN is $BINARY, which is not a program" >&2
+        return 1
+    fi
+}
+
+# Each example links a whole node, so only those that short tests run are built.
+need_rust_tests() {
+    "$CARGO" build --tests --example={client,connectors_worker,embedded,first}
+}
+
+# The simulator, the model checker and the count of instructions need an optimised engine.
+readonly OPTIMISED=(--features turnstile-engine/optimised --config .config/optimised_engine.toml)
+
+optimised() { # COMMAND ARGUMENT…
+    "$CARGO" "$1" "${OPTIMISED[@]}" "${@:2}"
+}
+
+# nextest runs the tests of all programs side by side. It is not required. Most tests wait, so they
+# need the same number of threads on any machine.
+rust_tests() { # FILTER…
+    if cargo nextest --version >/dev/null 2>&1; then
+        "$CARGO" nextest --tests --no-tests=pass -- "$@"
+    else
+        "$CARGO" test --tests --no-fail-fast -- --test-threads 4 "$@"
+    fi
+}
+
+# Runs tests of nodes one at a time, also the ignored ones, and prints their measurements.
+rust_tests_alone() { # FILTER…
+    "$CARGO" test --quiet --test cluster --test surfaces --no-fail-fast -- \
+        --include-ignored --nocapture --test-threads 1 "$@"
+}
+
+pytest_in() { # FOLDER ARGUMENT…
+    local status=0
+    (
+        cd "$1" || exit
+        TURNSTILE_BIN=$BINARY TURNSTILE_TEST_SEED=$SEED \
+            "$PYTHON_TOOLS/pytest" --quiet "${@:2}" ${ONLY:+-k "$ONLY"}
+    ) || status=$?
+    # ONLY may select no test in one of several folders.
+    [ $status = 0 ] || { [ $status = 5 ] && [ -n "$ONLY" ]; }
+}
+
+node_tests() { # FILE…
+    local files=() file
+    for file; do [[ $file != *"$ONLY"* ]] || files+=("$file"); done
+    [ ${#files[@]} != 0 ] || return 0
+    TURNSTILE_BIN=$BINARY node --disable-warning=TurnstileWarning \
+        "$ROOT/clients/typescript/build/test/support/run.js" "${files[@]}"
+}
+
+# The Rust tests that `make test` leaves out, by a part of their paths.
+# docs/internals/testing.md says when a test belongs here.
+
+# These wait for long, but check faults that users have met. CI and `chaos` have them.
+readonly WAITING_TESTS=(
+    fleet::days::
+    fleet::doctor::
+    fleet::replacement::a_cluster_that_ends
+    fleet::slow_pods::
+    slow_disks::
+)
+
+# The long suite `chaos` has these.
+readonly SLOW_TESTS=(
+    check::tests::servers::a_correct_server
+    cli::admin::limits_are_listed_beyond_the_first_page
+    consensus::tests::a_shutdown_while_a_snapshot
+    demo::clients_with_shares
+    demo::the_demo_heals
+    fleet::faults::
+    fleet::healing::a_fleet_of_workers_in_rust
+    fleet::healing::a_survivor_continues
+    format_3::tests::a_converted_entry_gives
+    http::openapi::the_server_conforms
+    node::memory::idle_connections
+    node::snapshots::
+    node_status::tests::a_ring_with_the_most_shards
+    observers::killing_an_observer_of_a_large
+    pages::every_example_runs
+    rolling_deploy::
+)

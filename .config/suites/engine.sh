@@ -1,0 +1,30 @@
+# shellcheck shell=bash disable=SC2034
+# The engine in virtual time: its unit tests, the simulator, the oracles and the specification.
+
+SHORT_PARTS="units simulator"
+LONG_PARTS="units instructions simulator"
+BUDGET=10
+
+prepare() {
+    "$CARGO" build --lib --tests
+    optimised build --test engine
+}
+
+part_units() {
+    "$CARGO" test --quiet --lib -- ${ONLY:+"$ONLY"}
+}
+
+part_simulator() {
+    TURNSTILE_TEST_SIZE=${SIZE:-} optimised test --quiet --test engine -- ${ONLY:+"$ONLY" --nocapture}
+}
+
+part_instructions() {
+    # With several codegen units, renaming a module changes what is inlined, and the counts by a
+    # sixth.
+    optimised test --quiet --config profile.dev.package.turnstile-engine.codegen-units=1 \
+        --test instructions
+}
+
+round() {
+    optimised test --quiet --test engine -- no_seed_breaks no_ordinary_day sim::crashes limits::
+}
