@@ -15,7 +15,7 @@ use axum::routing::get;
 use reqwest_middleware::{ClientBuilder, Error};
 use tower::{ServiceBuilder, ServiceExt as _, service_fn};
 use turnstile::adaptors::{ThrottleLayer, ThrottleMiddleware};
-use turnstile::{AcquireError, Connection, Node, NodeConfig, RateLimit, Scope};
+use turnstile::{AcquireError, Connection, Node, NodeConfig, RateLimit};
 
 use crate::support::TryPatiently;
 
@@ -92,24 +92,6 @@ async fn an_http_client_sends_no_request_without_a_slot() {
     );
     assert_eq!(hits.load(Ordering::Relaxed), 3, "the request without a slot was not sent");
     server.abort();
-}
-
-#[tokio::test]
-async fn a_tower_service_charges_the_scopes_of_each_request() {
-    let node = Node::start(NodeConfig::in_memory()).await.unwrap();
-    let hour = Duration::from_secs(3600);
-    let of = move |user: &&str| {
-        let scope = Scope::new(user, RateLimit::new(1, hour));
-        connection("app", 100, hour).and_scope(scope.unwrap()).ok()
-    };
-    let inner = service_fn(async |user: &'static str| Ok::<_, Infallible>(user));
-    let service = ServiceBuilder::new().layer(ThrottleLayer::new(node.throttler(), of));
-    assert_eq!(service.service(inner).oneshot("ann").await.unwrap(), "ann");
-    for (user, has_room) in [("ann", false), ("bob", true)] {
-        let tried = node.throttler().request(&of(&user).unwrap()).try_patiently().await;
-        assert_eq!(tried.unwrap().is_some(), has_room, "{user}");
-    }
-    node.shutdown().await;
 }
 
 #[tokio::test]

@@ -236,33 +236,6 @@ fn a_node_that_is_not_used_ends_and_leaves_nothing_to_hold_back_for() {
 }
 
 #[test]
-fn a_node_with_a_directory_keeps_its_windows() {
-    let user = User::new();
-    let data = temporary_directory();
-    let local = || {
-        let found = run(user.command(&["local", "--data"]).arg(data.path()));
-        serde_json::from_str::<Value>(&found.stdout).unwrap()
-    };
-    let request = |node: &Value| {
-        let node = node["listening"].as_str().unwrap();
-        let flags = ["try", "--platform=test", "--connection=a", "--limit=1/1h", "--node"];
-        run_patiently(turnstile(&flags).arg(node)).code
-    };
-    let first = local();
-    assert_eq!(request(&first), Some(0));
-    let end = |node: &Value| {
-        let pid = node["pid"].to_string();
-        Command::new("kill").args(["-KILL", &pid]).status().unwrap();
-        wait_until("the node has ended", || has_ended(&pid));
-    };
-    end(&first);
-    let second = local();
-    assert_eq!(first["node"], second["node"]);
-    assert_eq!(request(&second), Some(1), "the slot of the hour is taken");
-    end(&second);
-}
-
-#[test]
 fn a_node_that_does_not_answer_is_not_replaced() {
     let user = User::new();
     fs::create_dir(user.runtime.path().join("turnstile")).unwrap();

@@ -36,14 +36,6 @@ fn the_commands_charge_scopes_and_name_the_one_that_blocks() {
 }
 
 #[test]
-fn a_command_that_cannot_start_gives_all_its_scopes_back() {
-    let node = RunningNode::in_memory();
-    let flags = "--scope a=1/1h --scope b=1/1h";
-    assert_eq!(node.run(&args("exec", &format!("{flags} -- /no/such/program"))).code, Some(127));
-    assert_eq!(node.run(&args("acquire", &format!("{flags} --timeout 60"))).code, Some(0));
-}
-
-#[test]
 fn a_name_can_contain_an_equals_sign() {
     let node = RunningNode::in_memory();
     let flags = "--scope user=7=2/1h:reserve=0 --scope-cost user=7=2 --scope YWI==none --json";

@@ -75,7 +75,7 @@ async fn callers_of_one_call_share_no_session_and_no_quoted_id() {
         _ => Reply::ok(r#"{"message":"cannot read X:mine and X:theirs"}"#),
     })
     .await;
-    let node = start(&upstream, 0, 1.0, json!({ "max_batch_size": 2, "batch_delay": 10 })).await;
+    let node = start(&upstream, 0, 1.0, json!({ "max_batch_size": 2, "batch_delay": DELAY })).await;
     let send = async |id| {
         let body = query(&[id], TREATS, &[]).to_string();
         send_request(node.address, "POST", "/kp/query", &[JSON], body.as_bytes()).await

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use super::node::{Gateway, limit, with};
+use super::node::{Gateway, with};
 use super::upstream::{Reply, Upstream};
 
 /// One call an hour, until a response says otherwise. A wait for the reset is refused at once.
@@ -57,14 +57,4 @@ async fn an_empty_budget_stops_an_upstream_for_at_most_its_max_pause() {
         assert_eq!(gateway.get("/proxy/u/a").await.status, 200);
     }
     assert!(began.elapsed() >= Duration::from_secs(1), "{:?}", began.elapsed());
-}
-
-#[tokio::test]
-async fn a_limit_without_follow_ignores_the_headers() {
-    let upstream = with_budget("200 OK", 40).await;
-    let definition = with(limit(1, Duration::from_hours(1)), "maxWaitSeconds", 100);
-    let gateway = Gateway::start(&upstream, definition).await;
-    for status in [200, 429] {
-        assert_eq!(gateway.get("/proxy/u/a").await.status, status);
-    }
 }

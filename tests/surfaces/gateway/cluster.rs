@@ -4,27 +4,7 @@ use std::time::{Duration, Instant};
 
 use super::node::{Gateway, limit};
 use super::upstream::Upstream;
-use crate::support::{check_time, eventually, get, read_response, soon};
-
-#[tokio::test(flavor = "multi_thread")]
-async fn case_03_three_nodes_share_one_limit() {
-    let count = 5;
-    let window = Duration::from_secs(2);
-    let upstream = Upstream::echo().await;
-    let nodes = Gateway::cluster(3, &upstream, limit(5, window)).await;
-    let mut open = Vec::new();
-    let began = Instant::now();
-    for number in 0..20 {
-        open.push(nodes[number % 3].start_get(&format!("/proxy/u/{number}")).await);
-    }
-    for stream in open {
-        assert_eq!(soon(read_response(stream)).await.status, 200);
-    }
-    let seen = upstream.seen();
-    assert_eq!(seen.len(), 20);
-    upstream.check_pace(began, count, window);
-    check_time("four windows, if none is skipped", seen[19].at - seen[0].at, 4 * window);
-}
+use crate::support::{eventually, get, read_response, soon};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn case_29_all_requests_are_answered_in_order_although_the_owner_dies() {

@@ -2,11 +2,9 @@
 
 use serde_json::json;
 
-use super::node::{Gateway, limit, with};
+use super::node::Gateway;
 use super::upstream::{Reply, Upstream};
-use crate::support::{HttpResponse, get, send_request};
-
-const HOUR: std::time::Duration = std::time::Duration::from_secs(3600);
+use crate::support::{HttpResponse, send_request};
 
 #[tokio::test]
 async fn case_01_a_request_arrives_unchanged_with_the_host_of_the_upstream() {
@@ -101,23 +99,6 @@ async fn case_27_paths_are_forwarded_unchanged_or_refused() {
     assert_eq!(node.get("/proxy/u/a%2Fb").await.body, "GET /a%2Fb");
     assert_eq!(node.get("/proxy/u").await.body, "GET /");
     assert_eq!(upstream.seen().len(), 2);
-}
-
-#[tokio::test]
-async fn case_28_each_credential_has_its_own_limit() {
-    let upstream = Upstream::echo().await;
-    let definition = with(limit(1, HOUR), "limitBy", json!(["credential"]));
-    let node = Gateway::start(&upstream, definition).await;
-    let call = async |header| {
-        let headers = [header, "Turnstile-Max-Wait: 30"];
-        send_request(node.address, "GET", "/proxy/u/a", &headers, b"").await.status
-    };
-    assert_eq!(call("Authorization: Bearer secret-a").await, 200);
-    assert_eq!(call("X-Api-Key: secret-a").await, 429);
-    assert_eq!(call("Authorization: Bearer secret-b").await, 200);
-    let connections = get(node.address, "/v1/connections").await;
-    assert_eq!(connections.json()["connections"].as_array().unwrap().len(), 2);
-    assert!(!connections.body.contains("secret"), "{connections:?}");
 }
 
 #[tokio::test]

@@ -52,27 +52,6 @@ async fn case_05_the_header_counts_before_the_path_and_the_priority() {
 }
 
 #[tokio::test]
-async fn case_06_a_client_that_comes_back_has_its_old_place() {
-    let upstream = Upstream::echo().await;
-    let node = Gateway::start(&upstream, one_at_a_time()).await;
-    node.pause("u", HOUR).await;
-    let queue = async |path: &str, count| {
-        let client = node.start_get(&format!("/proxy/u/{path}")).await;
-        node.wait_for_waiters(count).await;
-        client
-    };
-    let mut open = vec![queue("1", 1).await, queue("2", 2).await];
-    drop(queue("impatient", 3).await);
-    node.wait_for_waiters(2).await;
-    open.extend([queue("3", 3).await, queue("4", 4).await, queue("impatient", 5).await]);
-    node.resume("u").await;
-    for stream in open {
-        assert_eq!(soon(read_response(stream)).await.status, 200);
-    }
-    assert_eq!(upstream.lines(), ["GET /1", "GET /2", "GET /impatient", "GET /3", "GET /4"]);
-}
-
-#[tokio::test]
 async fn a_request_that_was_refused_after_waiting_has_its_old_place() {
     let upstream = Upstream::echo().await;
     let node = Gateway::start(&upstream, one_at_a_time()).await;

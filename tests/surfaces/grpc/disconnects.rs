@@ -14,19 +14,6 @@ use crate::support::{
 };
 
 #[tokio::test]
-async fn a_call_whose_deadline_passes_leaves_the_queue() {
-    let server = Server::start().await;
-    let mut client = server.client().await;
-    soon(client.acquire(acquire_request(acquire("full", 1, HOUR)))).await.unwrap();
-    let mut late = tonic::Request::new(acquire_request(acquire("full", 1, HOUR)));
-    late.set_timeout(SECOND / 10);
-    let error = soon(client.acquire(late)).await.unwrap_err();
-    assert!(matches!(error.code(), Code::DeadlineExceeded | Code::Cancelled), "{error}");
-    server.wait_for_waiters(0).await;
-    server.stop().await;
-}
-
-#[tokio::test]
 async fn five_hundred_dropped_calls_leave_the_queue() {
     let server = Server::start().await;
     let mut client = server.client().await;

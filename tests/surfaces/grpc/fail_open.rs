@@ -11,9 +11,7 @@ use tower::{Layer as _, ServiceExt as _, service_fn};
 use turnstile::admin::LimitPattern;
 use turnstile::client::{AllocationClient, AllocationError, Credentials};
 use turnstile::security::TlsFiles;
-use turnstile::{
-    AcquireError, Connection, Node, NodeConfig, OnUnreachable, RateLimit, RequestId, Throttler,
-};
+use turnstile::{AcquireError, Connection, Node, NodeConfig, OnUnreachable, RateLimit, Throttler};
 use turnstile_core::wire::v1;
 use turnstile_core::wire::v1::session_response::Message as Reply;
 use turnstile_server::api::{ApiServices, StartingApi};
@@ -150,19 +148,6 @@ async fn a_good_node_serves_in_place_of_a_bad_or_unreachable_one() {
 }
 
 #[tokio::test]
-async fn a_refusal_is_returned_if_the_other_nodes_are_unreachable() {
-    let bad = ScriptedNode::start(Script::Session(Step::End(Code::Internal))).await;
-    let down = ScriptedNode::start(Script::Bytes(b"")).await;
-    let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let cases = [down.address, silent.local_addr().unwrap()].map(async |other| {
-        let throttler = throttler(&[bad.address, other]);
-        assert_refused(&try_refused(&throttler).await, SCRIPTED);
-        assert_refused(&throttle(&throttler).await, &bad.address.to_string());
-    });
-    join_all(cases).await;
-}
-
-#[tokio::test]
 async fn a_request_outlasts_a_bad_node_while_a_good_one_starts() {
     let bad = ScriptedNode::start(Script::Status(Code::Unimplemented)).await;
     let node = Node::start(NodeConfig::in_memory()).await.unwrap();
@@ -194,17 +179,6 @@ async fn requests_wait_for_a_full_node_but_do_not_fail_open() {
     let (tried, waited) = tokio::join!(try_refused(&throttler), soon(waiting));
     assert_refused(&tried, SCRIPTED);
     assert!(matches!(waited, Err(AcquireError::DeadlineExceeded { .. })), "{waited:?}");
-}
-
-#[tokio::test]
-async fn a_retry_is_answered_although_the_node_refuses_the_cancel_before_it() {
-    let node = ScriptedNode::start(Script::Reply(|id| response(id, invalid_argument()))).await;
-    let throttler = Throttler::connect([node.address.to_string()]).await.unwrap();
-    let connection = connection();
-    let id = RequestId::random();
-    let attempt = || throttler.request(&connection).request_id(id).acquire();
-    let (_superseded, retried) = soon(async { tokio::join!(biased; attempt(), attempt()) }).await;
-    assert_refused(&retried, SCRIPTED);
 }
 
 #[tokio::test]

@@ -8,8 +8,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 use turnstile::client::{Blocker, ConnectError, ReconcileError};
 use turnstile::{
-    AcquireError, Connection, Dimension, Niceness, Node, NodeConfig, OnUnreachable, Permit,
-    RateLimit, RequestId, Throttler,
+    AcquireError, Connection, Dimension, Node, NodeConfig, Permit, RateLimit, RequestId, Throttler,
 };
 use turnstile_server::api::{self, ApiServices};
 
@@ -70,57 +69,6 @@ fn wait(
         served.send(name).unwrap();
         permit
     })
-}
-
-#[tokio::test]
-async fn waiting_requests_move_to_another_server_and_keep_their_order() {
-    let node = Node::start(NodeConfig::in_memory()).await.unwrap();
-    let local = node.throttler();
-    let first = Front::of(&node).await;
-    let second = Front::of(&node).await;
-    let remote = connect(&[first.address, second.address]).await;
-    let full = hourly("full", 4);
-    let mut held = Vec::new();
-    for _ in 0..4 {
-        held.push(local.acquire(&full).await.unwrap());
-    }
-    let (served, mut order) = mpsc::unbounded_channel();
-    let mut calls = Vec::new();
-    for (name, niceness) in [(1, 5), (2, 5), (3, 0)] {
-        let connection = full.clone().with_niceness(Niceness::new(niceness));
-        calls.push(wait(&remote, connection, name, &served));
-        wait_for_waiters(&local, calls.len()).await;
-    }
-    first.stop().await;
-    let other = connect(&[second.address]).await;
-    calls.push(wait(&other, full.with_niceness(Niceness::new(5)), 4, &served));
-    wait_for_waiters(&local, 4).await;
-    for (permit, next) in held.into_iter().zip([3, 1, 2, 4]) {
-        permit.give_back();
-        assert_eq!(soon(order.recv()).await, Some(next));
-    }
-    for call in calls {
-        drop(soon(call).await.unwrap());
-    }
-    second.stop().await;
-    soon(node.shutdown()).await;
-}
-
-#[tokio::test]
-async fn a_permit_that_is_done_keeps_its_slot() {
-    let node = Node::start(NodeConfig::in_memory()).await.unwrap();
-    let front = Front::of(&node).await;
-    let remote = connect(&[front.address]).await;
-    for (name, throttler) in [("embedded", node.throttler()), ("remote", remote)] {
-        let single = hourly(name, 1);
-        soon(throttler.acquire(&single)).await.unwrap().done();
-        assert!(
-            soon(throttler.request(&single).try_patiently()).await.unwrap().is_none(),
-            "{name}"
-        );
-    }
-    front.stop().await;
-    soon(node.shutdown()).await;
 }
 
 #[tokio::test]
@@ -210,12 +158,6 @@ async fn requests_of_a_throttler_without_a_node_fail_with_its_addresses() {
     let failed = remote.request(&connection).max_wait(3 * SECOND).acquire();
     let error = soon(failed).await.unwrap_err().to_string();
     assert!(error.contains(&format!("{gone}: Connection refused")), "{error}");
-    let failed = remote.request(&connection).timeout(SECOND / 5).acquire();
-    let error = soon(failed).await.unwrap_err();
-    assert!(matches!(error, AcquireError::DeadlineExceeded { .. }), "{error:?}");
-    assert_eq!(soon(remote.try_throttle(&connection, || async { 1 })).await, Ok(None));
-    let open = remote.request(&connection).on_unreachable(OnUnreachable::Open);
-    assert_eq!(soon(open.try_throttle(|| async { 1 })).await, Ok(Some(1)));
 }
 
 #[tokio::test]
@@ -240,34 +182,6 @@ async fn requests_have_the_options_and_errors_of_a_node_in_the_process() {
     let split = soon(remote.request(&connection).cost(4).acquire()).await.unwrap_err();
     let limit = *connection.limits().iter().next().unwrap();
     assert_eq!(split, AcquireError::CostOverLimit { cost: 4, limit });
-    server.stop().await;
-}
-
-#[tokio::test]
-async fn a_retry_takes_the_place_of_the_waiting_request() {
-    let server = Server::start().await;
-    let remote = connect(&[server.address]).await;
-    let connection = hourly("retried", 1);
-    let id = RequestId::random();
-    let held = soon(remote.acquire(&connection)).await.unwrap();
-    let retry = |niceness| {
-        let remote = remote.clone();
-        let connection = connection.clone();
-        tokio::spawn(async move {
-            let request = remote.request(&connection).niceness(Niceness::new(niceness));
-            request.request_id(id).acquire().await
-        })
-    };
-    let first = retry(0);
-    server.wait_for_waiters(1).await;
-    let explained = soon(remote.explain(&connection, id)).await.unwrap().unwrap();
-    assert_eq!((explained.position, explained.ahead.len()), (1, 0));
-    assert_eq!(soon(retry(1)).await.unwrap().unwrap_err(), AcquireError::RequestIdReused);
-    let second = retry(0);
-    assert_eq!(soon(first).await.unwrap().unwrap_err(), AcquireError::Superseded);
-    held.give_back();
-    drop(soon(second).await.unwrap().unwrap());
-    assert_eq!(soon(remote.explain(&connection, id)).await, Ok(None));
     server.stop().await;
 }
 

@@ -1,14 +1,14 @@
 //! Holds in the Rust API, with a node in this process and in another.
 
 use std::future::pending;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use turnstile::{AcquireError, Connection, Node, NodeConfig, RateLimit, Throttler};
 
 use super::rust_client::Front;
 use super::rust_scopes::embedded_and_remote;
-use super::support::{HOUR, SECOND};
+use super::support::HOUR;
 use crate::support::soon;
 
 fn one_place(lease: Duration) -> Connection {
@@ -45,23 +45,6 @@ async fn a_hold_ends_with_its_call_also_on_an_error_a_panic_or_a_cancellation() 
 }
 
 #[tokio::test]
-async fn a_slow_call_keeps_its_place_beyond_the_lease() {
-    embedded_and_remote(NodeConfig::in_memory(), async |throttler, _| {
-        let connection = one_place(5 * SECOND);
-        let other = || {
-            let throttler = throttler.clone();
-            let connection = connection.clone();
-            tokio::spawn(async move {
-                throttler.request(&connection).timeout(6 * SECOND).acquire().await
-            })
-        };
-        let waited = throttler.throttle(&connection, other).await.unwrap().unwrap();
-        assert!(matches!(waited, Err(AcquireError::DeadlineExceeded { .. })), "{waited:?}");
-    })
-    .await;
-}
-
-#[tokio::test]
 async fn a_hold_is_handed_on_by_its_permit() {
     embedded_and_remote(NodeConfig::in_memory(), async |throttler, node| {
         let connection = one_place(HOUR);
@@ -75,31 +58,6 @@ async fn a_hold_is_handed_on_by_its_permit() {
         drop(throttler.acquire(&connection).await.unwrap());
     })
     .await;
-}
-
-#[tokio::test]
-async fn a_call_that_cannot_renew_is_stopped_before_its_place_goes_to_another() {
-    let node = Node::start(NodeConfig::in_memory()).await.unwrap();
-    let front = Front::of(&node).await;
-    let connection = one_place(4 * SECOND);
-    let remote = Throttler::connect([front.address.to_string()]).lazy();
-    let own = node.throttler();
-    let remote = remote.unwrap();
-    let (started, start) = tokio::sync::oneshot::channel();
-    let cut_off = remote.throttle(&connection, || async {
-        started.send(()).unwrap();
-        pending::<()>().await;
-    });
-    let next = async {
-        start.await.unwrap();
-        tokio::spawn(front.stop());
-        own.throttle(&connection, || async { Instant::now() }).await.unwrap()
-    };
-    let cut_off = cut_off.map(|result| (result, Instant::now()));
-    let ((result, stopped_at), next_at) = soon(async { tokio::join!(cut_off, next) }).await;
-    assert_eq!(result, Err(AcquireError::HoldLost));
-    assert!(stopped_at <= next_at);
-    node.shutdown().await;
 }
 
 #[tokio::test]

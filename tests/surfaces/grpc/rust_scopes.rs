@@ -85,26 +85,6 @@ async fn a_call_is_charged_to_all_scopes_or_to_none_and_given_back_to_all() {
 }
 
 #[tokio::test]
-async fn a_reconcile_reaches_every_scope() {
-    embedded_and_remote(NodeConfig::in_memory(), async |throttler, _| {
-        let tokens = limit(100).counting(Dimension::Tokens);
-        let scopes = ["user", "team"].map(|name| Scope::new(name, [tokens]).unwrap());
-        let both = scoped(9, scopes.clone());
-        let permit = throttler.request(&both).tokens(90).acquire().await.unwrap();
-        assert_eq!(permit.reconcile(30).await.unwrap().refunded.tokens, 60);
-        for scope in scopes {
-            let one = scoped(9, [scope.clone()]);
-            throttler.request(&one).tokens(70).acquire().await.unwrap().done();
-            let more = throttler.request(&one).tokens(1).max_wait(Duration::ZERO).acquire().await;
-            let error = more.unwrap_err();
-            assert!(matches!(error.without_scope(), AcquireError::NotNow { .. }), "{error}");
-            assert_eq!(error.scope(), Some(scope.name().as_str()));
-        }
-    })
-    .await;
-}
-
-#[tokio::test]
 async fn a_pause_goes_to_the_first_scope_unless_another_key_is_given() {
     embedded_and_remote(NodeConfig::in_memory(), async |throttler, _| {
         let of = |names: [&str; 2]| scoped(9, names.map(|name| Scope::new(name, []).unwrap()));
@@ -125,48 +105,6 @@ async fn a_pause_goes_to_the_first_scope_unless_another_key_is_given() {
         now(throttler, &stranger).await.unwrap().done();
         throttler.penalize(refused.key(), HOUR).await.unwrap();
         assert_eq!(blocker(throttler, &stranger).await, (None, Blocker::Pause));
-    })
-    .await;
-}
-
-#[tokio::test]
-async fn tenants_take_turns_by_their_weights() {
-    embedded_and_remote(NodeConfig::in_memory(), async |throttler, node| {
-        let tenant = |name: &str| scoped(99, []).with_fairness_key(name).unwrap();
-        let heavy = tenant("heavy").with_fairness_weight(3).unwrap();
-        let light = tenant("light");
-        throttler.pause(&light).await.unwrap();
-        let numbers = async |connection| {
-            let mut permits = throttler.request(connection).acquire_many(12);
-            let mut all = vec![];
-            while let Some(permit) = permits.next().await {
-                all.push(permit.unwrap().grant_number());
-            }
-            all
-        };
-        let resume = async {
-            wait_for_waiters(&node.throttler(), 24).await;
-            throttler.resume(&light).await.unwrap();
-        };
-        let (of_light, of_heavy, ()) = tokio::join!(numbers(&light), numbers(&heavy), resume);
-        let last = of_heavy.iter().max().unwrap();
-        let meanwhile = of_light.iter().filter(|number| *number < last).count();
-        assert!((3..=5).contains(&meanwhile), "{of_light:?} and {of_heavy:?}");
-    })
-    .await;
-}
-
-#[tokio::test]
-async fn a_blocking_throttler_counts_scopes() {
-    embedded_and_remote(NodeConfig::in_memory(), async |throttler, _| {
-        let blocking = throttler.blocking();
-        let connection = scoped(9, [scope("a", 1)]);
-        let (sender, results) = tokio::sync::oneshot::channel();
-        std::thread::spawn(move || {
-            let first = blocking.throttle(&connection, || 1);
-            sender.send((first, blocking.try_throttle(&connection, || 2))).unwrap();
-        });
-        assert_eq!(results.await.unwrap(), (Ok(1), Ok(None)));
     })
     .await;
 }

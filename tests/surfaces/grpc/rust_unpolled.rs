@@ -50,7 +50,7 @@ async fn beside(work: impl Future, throttler: Throttler, connection: Connection)
 async fn a_buffered_stream_ends_under_a_concurrency_limit() {
     embedded_and_remote(NodeConfig::in_memory(), async |throttler, _| {
         let places = RateLimit::concurrent(4).unwrap().with_lease(HOUR).unwrap();
-        fetch_and_store(throttler, &crm(places), 60).await;
+        fetch_and_store(throttler, &crm(places), short_or_long(25, 60)).await;
     })
     .await;
 }

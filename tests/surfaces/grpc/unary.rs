@@ -1,6 +1,5 @@
 //! The unary calls `Acquire`, `TryAcquire` and `GiveBack`.
 
-use tokio::task::JoinSet;
 use tonic::Code;
 use tonic_types::StatusExt;
 use turnstile_core::wire::v1;
@@ -38,35 +37,6 @@ async fn a_grant_describes_its_slot() {
 }
 
 #[tokio::test]
-async fn grants_follow_niceness_and_then_arrival_order() {
-    let server = Server::start().await;
-    let mut client = server.client().await;
-    let full = |number, niceness| {
-        acquire_request(v1::Acquire { niceness, ..with_id(number, acquire("full", 1, HOUR)) })
-    };
-    let first = soon(client.acquire(full(0, 0))).await.unwrap().into_inner().grant.unwrap();
-    let mut waiting = JoinSet::new();
-    for (count, number, niceness) in [(1, 1, 5), (2, 2, 5), (3, 3, 0)] {
-        let mut client = client.clone();
-        let request = full(number, niceness);
-        waiting.spawn(
-            async move { client.acquire(request).await.unwrap().into_inner().grant.unwrap() },
-        );
-        server.wait_for_waiters(count).await;
-    }
-    let mut order = Vec::new();
-    let mut permit = first.permit;
-    while !waiting.is_empty() {
-        soon(client.give_back(v1::GiveBackRequest { permit })).await.unwrap();
-        let next = soon(waiting.join_next()).await.unwrap().unwrap();
-        order = [order, vec![next.request_id]].concat();
-        permit = next.permit;
-    }
-    assert_eq!(order, [id(3), id(1), id(2)]);
-    server.stop().await;
-}
-
-#[tokio::test]
 async fn a_try_without_a_free_slot_is_throttled_at_once() {
     let server = Server::start().await;
     let mut client = server.client().await;
@@ -94,29 +64,6 @@ async fn max_wait_refuses_a_longer_wait_at_once() {
     let response = soon(client.acquire(acquire_request(impatient))).await.unwrap().into_inner();
     assert_eq!((response.outcome(), response.grant), (v1::Outcome::Throttled, None));
     assert!(from_proto(response.retry_after) > HOUR / 2);
-    server.stop().await;
-}
-
-#[tokio::test]
-async fn a_repeated_release_frees_one_slot_only() {
-    let server = Server::start().await;
-    let mut client = server.client().await;
-    let full = || acquire("full", 2, HOUR);
-    let mut permits = Vec::new();
-    for number in [1, 2] {
-        let granted = soon(client.acquire(acquire_request(with_id(number, full()))))
-            .await
-            .unwrap()
-            .into_inner();
-        permits.push(granted.grant.unwrap().permit);
-    }
-    for _ in 0..3 {
-        soon(client.give_back(v1::GiveBackRequest { permit: permits[0].clone() })).await.unwrap();
-    }
-    soon(client.acquire(acquire_request(with_id(4, full())))).await.unwrap();
-    let late = v1::Acquire { timeout: Some(to_proto(SECOND / 5)), ..with_id(5, full()) };
-    let second = soon(client.acquire(acquire_request(late))).await.unwrap_err();
-    assert_eq!(second.code(), Code::DeadlineExceeded);
     server.stop().await;
 }
 

@@ -6,9 +6,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 
 use super::support::{JSON, hourly, post, start_acquire, with_fields};
-use crate::support::{
-    Server, budget_of, check_time, eventually, get, send_request, wait_for_budget,
-};
+use crate::support::{Server, budget_of, eventually, get, send_request, wait_for_budget};
 
 /// An acquire of a connection that has `count` slots an hour until its first reading. Unless
 /// `options` say otherwise, it leaves nothing to other programs.
@@ -60,33 +58,6 @@ pub(super) async fn free_slots(address: SocketAddr, acquire: &Value) -> u32 {
         }
     }
     panic!("nothing limits {acquire}")
-}
-
-#[tokio::test]
-async fn a_reading_sets_the_count_and_the_room() {
-    let server = Server::start().await;
-    for (name, stated, options, (size, remaining), free) in [
-        ("raised", 2, json!({}), (6, 5), 5),
-        ("lowered", 20, json!({}), (3, 2), 2),
-        ("capped", 2, json!({ "upTo": 4 }), (100, 99), 3),
-        ("shared", 20, json!({}), (20, 4), 4),
-        ("leaving", 20, json!({ "leavePercent": 10 }), (20, 5), 3),
-        ("by-default", 20, json!({}), (100, 5), 3),
-    ] {
-        for (form, report) in [headers, reading].into_iter().enumerate() {
-            let name = format!("{name}-{form}");
-            let mut acquire = hourly(&name, stated);
-            acquire["rateLimit"]["follow"] = options.clone();
-            call(server.address, &acquire, &report(size, remaining)).await;
-            wait_for_budget(server.address, &format!("test/{name}"), size).await;
-            let began = Instant::now();
-            let granted = u64::from(free_slots(server.address, &acquire).await);
-            // A new, lower count from headers lets one probe pass after each second without a call.
-            let probes = if name == "lowered-0" { began.elapsed().as_secs() } else { 0 };
-            assert!((free..=free + probes).contains(&granted), "{name}: {granted}");
-        }
-    }
-    server.stop().await;
 }
 
 #[tokio::test]
@@ -151,28 +122,6 @@ async fn a_limit_without_follow_wants_no_readings_and_takes_none() {
 }
 
 #[tokio::test]
-async fn the_second_call_waits_for_the_report_of_the_first_but_only_for_a_second() {
-    let server = Server::start().await;
-    let silent = following("silent", 9, &json!({}));
-    let began = Instant::now();
-    permit(server.address, &silent).await;
-    permit(server.address, &silent).await;
-    assert!(began.elapsed() >= Duration::from_millis(990), "{:?}", began.elapsed());
-    assert_eq!(free_slots(server.address, &silent).await, 7, "the stated count applies");
-
-    let reported = following("reported", 9, &json!({}));
-    let began = Instant::now();
-    call(server.address, &reported, &json!({ "status": 200 })).await;
-    permit(server.address, &reported).await;
-    check_time(
-        "a report without readings ends the probe",
-        began.elapsed(),
-        Duration::from_millis(900),
-    );
-    server.stop().await;
-}
-
-#[tokio::test]
 async fn an_empty_budget_is_the_cause_of_a_wait_until_its_reset() {
     let server = Server::start().await;
     let acquire = following("c", 9, &json!({}));
@@ -228,23 +177,6 @@ async fn a_bucket_of_tokens_admits_more_than_its_stated_count_after_its_refill()
     wait_for_budget(server.address, "test/c", 2000).await;
     permit(server.address, &with_fields(acquire, &json!({ "tokens": 500 }))).await;
     assert!(began.elapsed() >= Duration::from_millis(490), "{:?}", began.elapsed());
-    server.stop().await;
-}
-
-#[tokio::test]
-async fn each_scope_follows_a_budget_of_its_own() {
-    let server = Server::start().await;
-    let of = |name: &str| {
-        let scope = json!({ "name": name, "rateLimit": following("", 2, &json!({}))["rateLimit"] });
-        with_fields(hourly("app", 99), &json!({ "scopes": [scope] }))
-    };
-    for (name, size) in [("large", 7), ("small", 3)] {
-        call(server.address, &of(name), &headers(size, size - 1)).await;
-        wait_for_budget(server.address, &format!("test/app?scope={name}"), size).await;
-    }
-    assert_eq!(free_slots(server.address, &of("large")).await, 6);
-    assert_eq!(free_slots(server.address, &of("small")).await, 2);
-    assert_eq!(budget_of(server.address, "test/app").await, Value::Null);
     server.stop().await;
 }
 

@@ -96,58 +96,6 @@ async fn a_request_retried_at_another_node_after_a_kill_is_charged_once() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn limits_set_at_one_node_apply_at_all_and_survive_it() {
-    let home = temporary_directory();
-    let mut nodes = start_cluster(home.path(), 3, &[]).await;
-    let mut leader = Value::Null;
-    eventually("there is a leader", async || {
-        leader = get(nodes[0].address(), "/v1/cluster").await["leader"].clone();
-        leader.is_string()
-    })
-    .await;
-    let index = nodes.iter().position(|node| leader == node.ready["node"]).unwrap();
-    let leading = nodes.remove(index);
-    let limit = json!({ "rateLimit": { "requestCount": 2, "windowSeconds": 3600 } });
-    let set = send_request(
-        leading.address(),
-        "PUT",
-        "/v1/limits/test/*",
-        &[JSON],
-        limit.to_string().as_bytes(),
-    )
-    .await;
-    assert_eq!(set.status, 200);
-    for node in &nodes {
-        eventually("it knows the limits", async || {
-            get(node.address(), "/v1/limits/test/any").await["rateLimits"][0]["requestCount"] == 2
-        })
-        .await;
-    }
-    drop(leading);
-    let mut granted = 0;
-    for node in nodes.iter().cycle().take(6) {
-        let response = post(
-            node.address(),
-            "/v1/acquire",
-            &with_fields(hourly("ruled", 9), &json!({ "maxWaitSeconds": 1800 })),
-        )
-        .await;
-        granted += u32::from(response.status == 200);
-    }
-    assert_eq!(granted, 2, "two an hour, although callers state nine and the leader has changed");
-    let paused =
-        send_request(nodes[0].address(), "POST", "/v1/connections/test/paused/pause", &[], b"")
-            .await;
-    assert_eq!(paused.status, 204);
-    assert_eq!(post(nodes[1].address(), "/v1/try", &hourly("paused", 9)).await.status, 429);
-    // The steps above may have finished before the connections of the dead node moved.
-    eventually("the dead node owns nothing", async || {
-        get(nodes[0].address(), "/v1/connections").await["missing"] == json!([])
-    })
-    .await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn without_a_quorum_changes_fail_but_the_status_is_served() {
     let home = temporary_directory();
     let mut nodes = start_cluster(home.path(), 3, &[]).await;

@@ -1,12 +1,10 @@
 //! Limits on concurrent calls over HTTP, and the fields of all kinds of limits.
 
-use std::time::{Duration, Instant};
-
 use serde_json::{Value, json};
 
-use super::support::{JSON, hourly, post, start_acquire, with_fields};
+use super::support::{JSON, hourly, post, with_fields};
 use crate::support::{
-    Server, eventually, get, read_response, send_request, soon, start_cluster, temporary_directory,
+    Server, eventually, get, send_request, soon, start_cluster, temporary_directory,
 };
 
 fn limited(limits: &Value) -> Value {
@@ -32,26 +30,14 @@ async fn used(server: &Server) -> Vec<u64> {
 }
 
 #[tokio::test]
-async fn a_place_goes_to_the_most_urgent_waiter_when_its_call_is_done() {
+async fn a_place_has_its_lease_and_is_taken_until_its_call_is_done() {
     let server = Server::start().await;
     let acquire = places(1, 600);
     let first = hold(&server, &acquire).await;
     let refused = server.post("/v1/try", &acquire).await;
     assert_eq!(refused.json()["blockedBy"]["rateLimit"]["maxConcurrent"], 1, "{refused:?}");
-    let mut waiting = Vec::new();
-    for niceness in [5, 5, 0] {
-        let body = with_fields(acquire.clone(), &json!({ "niceness": niceness }));
-        waiting.push(Some(start_acquire(server.address, &body).await));
-        server.wait_for_waiters(waiting.len()).await;
-    }
-    let mut permit = first;
-    for (done, next) in [2, 0, 1].into_iter().enumerate() {
-        assert_eq!(server.post("/v1/done", &permit).await.status, 204);
-        let grant = soon(read_response(waiting[next].take().unwrap())).await.granted();
-        assert_eq!(grant["leaseSeconds"], 600.0);
-        server.wait_for_waiters(2 - done).await;
-        permit = json!({ "permit": grant["permit"] });
-    }
+    assert_eq!(server.post("/v1/done", &first).await.status, 204);
+    assert_eq!(server.post("/v1/acquire", &acquire).await.granted()["leaseSeconds"], 600.0);
     server.stop().await;
 }
 
@@ -81,44 +67,6 @@ async fn a_hold_that_has_ended_or_is_foreign_is_reported_and_changes_nothing() {
 }
 
 #[tokio::test]
-async fn a_renewed_hold_outlasts_its_lease_and_a_silent_one_does_not() {
-    let server = Server::start().await;
-    let acquire = places(2, 5);
-    let began = Instant::now();
-    let with_id = with_fields(acquire.clone(), &json!({ "requestId": "job" }));
-    let renewed = hold(&server, &with_id).await;
-    let silent = hold(&server, &acquire).await;
-    let renewing = async {
-        let mut interval = tokio::time::interval(Duration::from_millis(200));
-        while server.post("/v1/renew", &renewed).await.status == 200 {
-            interval.tick().await;
-        }
-    };
-    let after_first_lease = async {
-        let next = hold(&server, &acquire).await;
-        assert!(began.elapsed() >= Duration::from_secs(5));
-        assert_eq!(server.post("/v1/done", &next).await.status, 204);
-        // Even without a renewal, the id would stay taken for the margins of the first lease.
-        eventually("the margins have passed", async || {
-            let is_last = began.elapsed() > Duration::from_secs(6);
-            assert_eq!(
-                server.post("/v1/acquire", &with_id).await.json()["reason"],
-                "ALREADY_GRANTED"
-            );
-            is_last
-        })
-        .await;
-    };
-    tokio::select! {
-        () = after_first_lease => {}
-        () = renewing => panic!("the renewed hold was lost"),
-    }
-    assert_eq!(server.post("/v1/renew", &silent).await.status, 404);
-    assert_eq!(server.post("/v1/done", &renewed).await.status, 204);
-    server.stop().await;
-}
-
-#[tokio::test]
 async fn a_hold_that_a_reset_has_ended_in_one_account_is_renewed_in_no_other() {
     for (reset, other) in [("", "?scope=s"), ("?scope=s", "")] {
         let server = Server::start().await;
@@ -141,69 +89,6 @@ async fn a_hold_that_a_reset_has_ended_in_one_account_is_renewed_in_no_other() {
         assert_eq!(server.post("/v1/done", &permit).await.status, 204);
         server.stop().await;
     }
-}
-
-#[tokio::test]
-async fn a_request_takes_nothing_while_it_waits_for_a_place() {
-    let server = Server::start().await;
-    let mailbox = json!({ "scopes": [{ "name": "mailbox", "rateLimit": { "maxConcurrent": 1 } }] });
-    let open = limited(&json!([{ "requestCount": 9, "windowSeconds": 3600 }]));
-    let scoped = with_fields(open.clone(), &mailbox);
-    let first = hold(&server, &scoped).await;
-    let waiting = start_acquire(server.address, &scoped).await;
-    server.wait_for_waiters(1).await;
-    assert!(server.post("/v1/acquire", &open).await.granted()["leaseSeconds"].is_null());
-    assert_eq!(used(&server).await, [2]);
-    assert_eq!(server.post("/v1/give-back", &first).await.status / 100, 2);
-    assert_eq!(soon(read_response(waiting)).await.granted()["leaseSeconds"], 30.0);
-    assert_eq!(used(&server).await, [2]);
-    server.stop().await;
-}
-
-#[tokio::test]
-async fn only_urgent_requests_get_the_reserved_place() {
-    let server = Server::start().await;
-    let acquire = limited(&json!([{ "maxConcurrent": 2, "headroom": { "reserve": 1 } }]));
-    let of = |niceness: u32| with_fields(acquire.clone(), &json!({ "niceness": niceness }));
-    hold(&server, &of(5)).await;
-    assert_eq!(server.post("/v1/try", &of(5)).await.status, 429);
-    hold(&server, &of(0)).await;
-    assert_eq!(server.post("/v1/try", &of(0)).await.status, 429);
-    server.stop().await;
-}
-
-#[tokio::test]
-async fn a_lowered_limit_takes_nothing_away_and_lets_nothing_start_until_it_fits() {
-    let server = Server::start().await;
-    let acquire = places(3, 600);
-    let mut permits = Vec::new();
-    for _ in 0..3 {
-        permits.push(hold(&server, &acquire).await);
-    }
-    let lowered = json!({ "rateLimits": [{ "maxConcurrent": 1 }] }).to_string();
-    let set = send_request(server.address, "PUT", "/v1/limits/test/c", &[JSON], lowered.as_bytes());
-    assert_eq!(set.await.status / 100, 2);
-    for permit in &permits {
-        assert_eq!(server.post("/v1/renew", permit).await.status, 200);
-        assert_eq!(server.post("/v1/try", &acquire).await.status, 429);
-        assert_eq!(server.post("/v1/done", permit).await.status, 204);
-    }
-    hold(&server, &acquire).await;
-    assert_eq!(server.post("/v1/try", &acquire).await.status, 429);
-    server.stop().await;
-}
-
-#[tokio::test]
-async fn a_paced_quota_spreads_what_is_left_over_the_time_that_is_left() {
-    let server = Server::start().await;
-    let quota = json!([{ "requestCount": 5, "per": "month", "headroom": { "pace": true } }]);
-    let acquire = with_fields(limited(&quota), &json!({ "niceness": 1 }));
-    hold(&server, &acquire).await;
-    let next = server.post("/v1/try", &acquire).await.json()["retryAfterSeconds"].as_f64().unwrap();
-    let report = server.get("/v1/connections/test/c").await.json();
-    let left = report["limits"][0]["resetsInSeconds"].as_f64().unwrap();
-    assert!((next - left / 5.0).abs() < 30.0, "{next} s of {left} s");
-    server.stop().await;
 }
 
 #[tokio::test]

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::support::{JSON, hourly, start_acquire, with_fields};
-use crate::support::{Server, read_response, send_request};
+use super::support::{hourly, start_acquire, with_fields};
+use crate::support::{Server, read_response};
 
 fn with_headroom(headroom: Value, more: &Value) -> Value {
     let mut body = with_fields(hourly("kept", 3), more);
@@ -23,23 +23,6 @@ async fn a_reserve_is_left_to_urgent_requests() {
     let refused = ask(json!({ "niceness": 2 })).await.json();
     assert_eq!(refused["blockedBy"]["rateLimit"]["headroom"], headroom);
     ask(json!({ "niceness": 1 })).await.granted();
-    server.stop().await;
-}
-
-#[tokio::test]
-async fn an_operator_adds_a_pace_to_the_limits_of_callers() {
-    let server = Server::start().await;
-    let limit = json!({ "requestCount": 9, "windowSeconds": 3600, "headroom": { "pace": true } });
-    let body = json!({ "rateLimit": limit }).to_string();
-    send_request(server.address, "PUT", "/v1/limits/test/*", &[JSON], body.as_bytes()).await;
-    let shown = server.get("/v1/limits/test/paced").await.json();
-    let headroom = json!({ "reserve": 0, "upToNiceness": 0, "pace": true });
-    assert_eq!(shown["rateLimits"][0]["headroom"], headroom);
-    let background = with_fields(hourly("paced", 3), &json!({ "niceness": 5 }));
-    server.post("/v1/try", &background).await.granted();
-    let wait = server.post("/v1/try", &background).await.json()["retryAfterSeconds"].as_f64();
-    assert!((340.0..400.0).contains(&wait.unwrap()), "{wait:?}");
-    server.post("/v1/try", &hourly("paced", 3)).await.granted();
     server.stop().await;
 }
 

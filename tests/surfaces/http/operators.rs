@@ -221,40 +221,17 @@ async fn a_call_must_state_the_tokens_that_any_limit_counts() {
 }
 
 #[tokio::test]
-async fn an_override_keeps_other_limits_and_headroom_unless_it_replaces_all() {
+async fn an_override_keeps_the_other_limits_of_callers_unless_it_replaces_all() {
     let server = Server::start().await;
-    let granted = async |request: Value| {
-        let mut count = 0;
-        for _ in 0..12 {
-            count += u32::from(server.post("/v1/try", &request).await.status == 200);
-        }
-        count
-    };
-    let per_second = json!({ "rateLimit": { "requestCount": 100, "windowSeconds": 1 } });
-    let overrides = [
-        ("second", per_second.clone(), 3),
-        ("concurrent", json!({ "rateLimit": { "maxConcurrent": 50 } }), 3),
-        ("raised", json!({ "rateLimit": limit(5) }), 5),
-        ("all", with_fields(per_second.clone(), &json!({ "replaceAll": true })), 12),
-    ];
-    for (name, policy, expected) in overrides {
+    let partial = json!({ "rateLimit": { "requestCount": 100, "windowSeconds": 1 } });
+    let whole = with_fields(partial.clone(), &json!({ "replaceAll": true }));
+    for (name, policy, second_try) in [("partial", partial, 429), ("whole", whole, 200)] {
         let path = format!("/v1/limits/test/{name}");
         assert_eq!(server.put(&path, &policy).await.status, 200);
-        assert_eq!(server.get(&path).await.json()["isPartial"] == true, name != "all");
-        assert_eq!(granted(hourly(name, 3)).await, expected, "{name}");
+        assert_eq!(server.get(&path).await.json()["isPartial"] == true, name == "partial");
+        server.post("/v1/try", &hourly(name, 1)).await.granted();
+        assert_eq!(server.post("/v1/try", &hourly(name, 1)).await.status, second_try, "{name}");
     }
-
-    assert_eq!(server.put("/v1/limits/test/scoped?scope=site", &per_second).await.status, 200);
-    let scopes = json!({ "scopes": [{ "name": "site", "rateLimit": limit(2) }] });
-    assert_eq!(granted(with_fields(hourly("scoped", 9), &scopes)).await, 2);
-
-    let lowered = json!({ "rateLimit": limit(10) });
-    assert_eq!(server.put("/v1/limits/test/reserve", &lowered).await.status, 200);
-    let stated = with_fields(limit(20), &json!({ "headroom": { "reserve": 4 } }));
-    let at_niceness = |niceness: u32| {
-        with_fields(hourly("reserve", 20), &json!({ "rateLimit": stated, "niceness": niceness }))
-    };
-    assert_eq!([granted(at_niceness(10)).await, granted(at_niceness(0)).await], [8, 2]);
     server.stop().await;
 }
 

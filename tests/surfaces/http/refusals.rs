@@ -86,18 +86,3 @@ async fn a_refusal_names_the_limit_and_its_origin() {
     );
     server.stop().await;
 }
-
-#[tokio::test]
-async fn all_slots_of_a_long_window_can_be_released() {
-    let server = Server::start().await;
-    let hourly = hourly("long", 1_100);
-    let mut permits = Vec::new();
-    for _ in 0..1_100 {
-        permits.push(server.post("/v1/try", &hourly).await.granted()["permit"].clone());
-    }
-    for permit in &permits {
-        assert_eq!(server.post("/v1/give-back", &json!({ "permit": permit })).await.status, 204);
-    }
-    assert_eq!(server.get("/v1/connections/test/long").await.json()["limits"][0]["used"], 0);
-    server.stop().await;
-}

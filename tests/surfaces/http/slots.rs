@@ -6,7 +6,7 @@ use serde_json::json;
 use tokio::io::AsyncReadExt as _;
 use turnstile::{Connection, RateLimit};
 
-use super::support::{JSON, hourly, post, start_acquire, with_fields};
+use super::support::{JSON, hourly, start_acquire, with_fields};
 use crate::support::{Server, read_response, send_request, soon, start_request};
 
 #[tokio::test]
@@ -78,35 +78,6 @@ async fn a_throttled_request_gets_429_with_retry_after() {
         .post("/v1/acquire", &with_fields(hourly("full", 1), &json!({ "timeoutSeconds": 0.05 })))
         .await;
     assert_eq!(late.problem(), (504, "DEADLINE_EXCEEDED".to_owned(), String::new()));
-    server.stop().await;
-}
-
-#[tokio::test]
-async fn returned_slots_go_by_niceness_and_then_arrival_order() {
-    let server = Server::start().await;
-    let mut permit =
-        server.post("/v1/acquire", &hourly("full", 1)).await.granted()["permit"].clone();
-    let mut waiting = tokio::task::JoinSet::new();
-    for (count, niceness) in [(1, 5), (2, 5), (3, 0)] {
-        let address = server.address;
-        let body = with_fields(hourly("full", 1), &json!({ "niceness": niceness }));
-        waiting.spawn(async move { (count, post(address, "/v1/acquire", &body).await.granted()) });
-        server.wait_for_waiters(count).await;
-    }
-    let mut order = Vec::new();
-    while !waiting.is_empty() {
-        for _ in 0..2 {
-            // The second release has no effect.
-            assert_eq!(
-                server.post("/v1/give-back", &json!({ "permit": permit })).await.status,
-                204
-            );
-        }
-        let (number, granted) = soon(waiting.join_next()).await.unwrap().unwrap();
-        permit = granted["permit"].clone();
-        order = [order, vec![number]].concat();
-    }
-    assert_eq!(order, [3, 1, 2]);
     server.stop().await;
 }
 

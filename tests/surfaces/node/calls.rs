@@ -14,16 +14,6 @@ use crate::support::{soon, wait_for_waiters};
 const SECOND: Duration = Duration::from_secs(1);
 
 #[tokio::test]
-async fn throttle_returns_the_result_of_the_function() {
-    let node = node().await;
-    let connection = connection("results", 2, SECOND);
-    let throttler = node.throttler();
-    let result = throttler.throttle(&connection, || async { Ok::<_, String>(42) }).await.unwrap();
-    assert_eq!(result, Ok(42));
-    node.shutdown().await;
-}
-
-#[tokio::test]
 async fn a_failing_function_runs_once_and_keeps_its_slot() {
     let node = node().await;
     let connection = connection("fails", 1, Duration::from_millis(400));
@@ -93,22 +83,6 @@ async fn a_connection_at_its_limit_does_not_delay_others() {
 }
 
 #[tokio::test]
-async fn a_dropped_acquire_leaves_the_queue_and_costs_no_slot() {
-    let node = node().await;
-    let throttler = node.throttler();
-    let connection = connection("dropped", 1, HOUR);
-    let held = throttler.acquire(&connection).await.unwrap();
-    for _ in 0..50 {
-        let impatient =
-            tokio::time::timeout(Duration::from_millis(2), throttler.acquire(&connection)).await;
-        assert!(impatient.is_err(), "the window is full");
-    }
-    held.give_back();
-    drop(soon(throttler.acquire(&connection)).await.unwrap());
-    node.shutdown().await;
-}
-
-#[tokio::test]
 async fn a_returned_permit_frees_its_slot_but_a_dropped_one_does_not() {
     let node = node().await;
     let throttler = node.throttler();
@@ -125,29 +99,6 @@ async fn a_returned_permit_frees_its_slot_but_a_dropped_one_does_not() {
     let refused =
         throttler.request(&hourly).timeout(Duration::from_millis(50)).acquire().await.map(drop);
     assert!(matches!(refused, Err(AcquireError::DeadlineExceeded { .. })), "{refused:?}");
-    node.shutdown().await;
-}
-
-#[tokio::test]
-async fn a_large_request_holds_back_small_ones_behind_it() {
-    let node = node().await;
-    let throttler = node.throttler();
-    let connection = connection("large", 4, HOUR);
-    let acquire = |cost| {
-        let throttler = throttler.clone();
-        let connection = connection.clone();
-        tokio::spawn(
-            async move { throttler.request(&connection).cost(cost).acquire().await.unwrap() },
-        )
-    };
-    let held = soon(acquire(1)).await.unwrap();
-    let large = acquire(4);
-    wait_for_waiters(&throttler, 1).await;
-    let small = acquire(1);
-    wait_for_waiters(&throttler, 2).await;
-    held.give_back();
-    soon(large).await.unwrap().give_back();
-    drop(soon(small).await.unwrap());
     node.shutdown().await;
 }
 

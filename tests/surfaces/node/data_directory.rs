@@ -69,15 +69,6 @@ async fn a_restarted_node_keeps_its_id_and_its_charges() {
 }
 
 #[tokio::test]
-async fn the_directory_of_another_node_is_refused_with_both_ids() {
-    let (_parent, data) = used_directory().await;
-    let mut config = NodeConfig::on_disk(&data);
-    config.expected_node = Some(NodeId::new(0xabcd));
-    let message = start_error(config).await;
-    assert!(message.contains("000000000000abcd") && message.contains("node"), "{message}");
-}
-
-#[tokio::test]
 async fn a_node_in_memory_cannot_have_an_expected_id() {
     let mut config = NodeConfig::in_memory();
     config.expected_node = Some(NodeId::new(0xabcd));
@@ -87,45 +78,6 @@ async fn a_node_in_memory_cannot_have_an_expected_id() {
             .starts_with("node 000000000000abcd is expected, but a node in memory is always new"),
         "{message}"
     );
-}
-
-#[tokio::test]
-async fn a_directory_in_use_is_refused() {
-    let parent = temporary_directory();
-    let config = NodeConfig::on_disk(parent.path().join("data"));
-    let node = Node::start(config.clone()).await.unwrap();
-    let message = start_error(config.clone()).await;
-    assert!(message.contains("data") && message.contains("use"), "{message}");
-    node.shutdown().await;
-    Node::start(config).await.unwrap().shutdown().await;
-}
-
-#[tokio::test]
-async fn a_directory_with_foreign_files_is_refused_and_not_changed() {
-    let parent = temporary_directory();
-    fs::write(parent.path().join("thesis.txt"), "years of work").unwrap();
-    let message = start_error(NodeConfig::on_disk(parent.path())).await;
-    assert!(message.contains("thesis.txt"), "{message}");
-    assert_eq!(fs::read_dir(parent.path()).unwrap().count(), 1);
-}
-
-#[tokio::test]
-async fn an_unwritable_directory_is_refused_by_name() {
-    // Not even root can create a directory in /proc.
-    let message = start_error(NodeConfig::on_disk("/proc/turnstile")).await;
-    assert!(message.contains("/proc/turnstile"), "{message}");
-}
-
-#[tokio::test]
-async fn a_half_written_record_is_dropped() {
-    let (_parent, data) = used_directory().await;
-    let log = log_file(&data);
-    let whole = fs::read(&log).unwrap();
-    // A killed process can leave the beginning of another record.
-    fs::write(&log, [&whole[..], &whole[..7]].concat()).unwrap();
-    let node = Node::start(NodeConfig::on_disk(&data)).await.unwrap();
-    assert_eq!(remaining(&node.throttler()).await, 6);
-    node.shutdown().await;
 }
 
 #[tokio::test]

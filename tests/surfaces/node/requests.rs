@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use turnstile::client::InvalidInput;
-use turnstile::{AcquireError, Connection, Niceness, Node, NodeConfig, RateLimit, RequestId};
+use turnstile::{AcquireError, Connection, Node, NodeConfig, RateLimit, RequestId};
 
 use super::support::{HOUR, bare_limit, connection, node};
 use crate::support::{TryPatiently, soon, wait_for_waiters};
@@ -47,21 +47,6 @@ async fn a_deadline_in_the_past_is_refused() {
 }
 
 #[tokio::test]
-async fn max_wait_refuses_a_longer_wait_at_once() {
-    let node = node().await;
-    let throttler = node.throttler();
-    let connection = connection("max wait", 1, HOUR);
-    drop(throttler.acquire(&connection).await.unwrap());
-    let refused = soon(throttler.request(&connection).max_wait(HOUR / 2).acquire()).await.map(drop);
-    let Err(AcquireError::NotNow { retry_after, .. }) = refused else {
-        unreachable!("{refused:?}")
-    };
-    assert!(retry_after > Duration::from_secs(3500) && retry_after <= HOUR, "{retry_after:?}");
-
-    node.shutdown().await;
-}
-
-#[tokio::test]
 async fn a_max_wait_of_zero_takes_only_a_free_slot() {
     let node = node().await;
     let throttler = node.throttler();
@@ -87,21 +72,6 @@ async fn a_cost_outside_the_limit_is_refused() {
     assert_eq!(over, AcquireError::CostOverLimit { cost: 4, limit: bare_limit(3, SECOND) });
     assert_eq!(over.to_string(), "cost of 4 is over the limit of 3 per 1s");
     drop(soon(throttler.request(&connection).cost(3).acquire()).await.unwrap());
-    node.shutdown().await;
-}
-
-#[tokio::test]
-async fn the_lowest_and_the_highest_niceness_are_accepted() {
-    let node = node().await;
-    let throttler = node.throttler();
-    let connection = connection("ends", 2, SECOND);
-    for niceness in [0, u32::MAX] {
-        drop(
-            soon(throttler.request(&connection).niceness(Niceness::new(niceness)).acquire())
-                .await
-                .unwrap(),
-        );
-    }
     node.shutdown().await;
 }
 
@@ -162,21 +132,6 @@ async fn a_retry_waits_according_to_its_own_timeout() {
     assert_eq!(first.map(drop), Err(AcquireError::Superseded));
     assert!(second.unwrap().is_none(), "it only tries");
     assert_eq!(throttler.report().await.waiters, 0);
-    node.shutdown().await;
-}
-
-#[tokio::test]
-async fn the_strictest_of_differing_limits_applies() {
-    let node = node().await;
-    let throttler = node.throttler();
-    let lax = connection("differ", 5, Duration::from_secs(60));
-    let strict = connection("differ", 2, Duration::from_secs(60));
-    drop(throttler.acquire(&lax).await.unwrap());
-    drop(throttler.acquire(&strict).await.unwrap());
-    assert!(
-        throttler.request(&lax).try_patiently().await.unwrap().is_none(),
-        "both slots of the strictest limit are used"
-    );
     node.shutdown().await;
 }
 

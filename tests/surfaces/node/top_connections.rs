@@ -3,6 +3,7 @@
 use std::num::NonZeroU16;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use turnstile::{Node, NodeConfig};
 
 use super::support::connection;
@@ -17,10 +18,11 @@ async fn the_busiest_of_many_connections_are_found_in_order() {
     let node = Node::start(config).await.unwrap();
     let throttler = node.throttler();
     // More than one scan of a shard covers. Their usage is 1 of 1000 to 1000 of 1000.
-    for number in 1..=1000 {
+    let acquires = (1..=1000).map(async |number| {
         let request_of = connection(&format!("{number:04}"), 1000, HOUR);
         drop(soon(throttler.request(&request_of).cost(number).acquire()).await.unwrap());
-    }
+    });
+    join_all(acquires).await;
     // The connection with the lowest usage gets a waiter.
     let first = connection("0001", 1000, HOUR);
     let waiting = tokio::spawn({

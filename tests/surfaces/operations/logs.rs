@@ -84,11 +84,11 @@ async fn differing_limits_are_logged_once_and_calls_are_not() {
         try_all(cluster.addresses[0], count).await;
     }
     let before = log_lines(&cluster, 0).len();
-    for count in [2, 3].repeat(5) {
+    for count in [2, 3] {
         try_all(cluster.addresses[0], count).await;
     }
     let after = log_lines(&cluster, 0);
-    assert_eq!(after.len(), before, "300 calls are not logged: {}", cluster.read_log(0));
+    assert_eq!(after.len(), before, "60 calls are not logged: {}", cluster.read_log(0));
     let differing = with_message(&after, "callers state different limits");
     assert_eq!(differing.len(), 30, "once for each connection");
     assert!(

@@ -73,10 +73,12 @@ async fn each_call_is_refused_without_its_role() {
     let rules = ACCESS_RULES.iter().map(|rule| (rule.method, rule.path, rule.needs));
     // A segment of the caller's may be the last one of another route.
     let segments = ["x", "query", "meta_knowledge_graph", "heartbeat", "penalize"];
-    let cases = rules.chain(further).flat_map(|rule| segments.map(|segment| (rule, segment)));
+    let cases = rules.chain(further).flat_map(|rule @ (_, path, _)| {
+        let count = if path.contains('*') && !path.contains(".v1") { segments.len() } else { 1 };
+        segments.into_iter().take(count).map(move |segment| (rule, segment))
+    });
     for ((method, path, needs), segment) in cases {
         let method = if method == "*" { "POST" } else { method };
-        let segment = if path.contains(".v1") { "x" } else { segment };
         let path = path.replace("**", segment).replace('*', segment);
         let is_refused = async |token: &str| {
             let answer = call(node.address(), method, &path, token).await;

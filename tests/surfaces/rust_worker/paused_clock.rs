@@ -98,12 +98,12 @@ async fn a_test_sees_each_request_and_its_outcome() {
 async fn quotas_pauses_and_holds_follow_the_paused_clock() {
     let node = TestNode::start().await.unwrap();
     let throttler = node.throttler();
-    let daily = connection("daily", "1/calendar-day");
+    let quota = connection("quota", "1/calendar-hour");
     let call = async |connection| {
         throttler.throttle(connection, || async { Instant::now() }).await.unwrap()
     };
-    let [_, second, third] = [call(&daily).await, call(&daily).await, call(&daily).await];
-    assert!((third - second).abs_diff(24 * HOUR) < 60 * SECOND, "{:?}", third - second);
+    let [_, second, third] = [call(&quota).await, call(&quota).await, call(&quota).await];
+    assert!((third - second).abs_diff(HOUR) < 60 * SECOND, "{:?}", third - second);
 
     let single = connection("single", "1:concurrent");
     throttler.penalize(&single, HOUR).await.unwrap();
