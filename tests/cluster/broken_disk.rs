@@ -79,22 +79,14 @@ fn a_node_with_a_full_disk_stops_and_the_others_keep_serving() {
 }
 
 #[test]
-fn a_node_with_failing_syncs_stops_and_the_others_keep_serving() {
+fn a_node_with_failing_syncs_stops_and_is_marked_as_down_although_its_process_lives() {
     let home = temporary_directory();
     let (workers, ids) = cluster(home.path(), &Tool::none(), home.path());
-    let Some(reason) =
-        fail_disk_under_load(workers, &ids, false, |worker| fail_syncs(worker.pid()))
+    let Some(reason) = fail_disk_under_load(workers, &ids, true, |worker| fail_syncs(worker.pid()))
     else {
         return;
     };
     let log = home.path().join("node-2/log-");
     assert!(reason.contains(&format!("cannot sync {}", log.display())), "{reason}");
     assert!(reason.contains("Input/output error"), "{reason}");
-}
-
-#[test]
-fn a_stopped_node_in_a_living_process_is_marked_as_down() {
-    let home = temporary_directory();
-    let (workers, ids) = cluster(home.path(), &Tool::none(), home.path());
-    fail_disk_under_load(workers, &ids, true, |worker| fail_syncs(worker.pid()));
 }

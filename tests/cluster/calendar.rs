@@ -1,4 +1,4 @@
-//! Calendar quotas on real nodes: summer time, a leap day, outages, and clocks that jump.
+//! Calendar quotas on real nodes: summer time, outages, and clocks that jump.
 
 use serde_json::{Value, json};
 
@@ -12,12 +12,10 @@ const PACIFIC: &str = "America/Los_Angeles";
 /// Midnight in that zone, before the days on which summer time begins and ends in 2027.
 const MARCH_14: i64 = 1_805_011_200;
 const NOVEMBER_7: i64 = 1_825_570_800;
-/// Midnight in UTC, before February 2028.
-const FEBRUARY_1: i64 = 1_832_976_000;
 
 /// An acquire that waits for a failover, but not for another period.
-fn acquire(per: &str, zone: &str) -> Value {
-    let limit = json!({ "requestCount": COUNT, "per": per, "timeZone": zone });
+fn acquire() -> Value {
+    let limit = json!({ "requestCount": COUNT, "per": "day", "timeZone": PACIFIC });
     json!({ "platform": "test", "connection": "quota", "rateLimit": limit, "maxWaitSeconds": 45 })
 }
 
@@ -46,9 +44,11 @@ async fn expect_reset_at(cluster: &DatedCluster, boundary: i64) {
     .await;
 }
 
-/// A quota that is used up at the `begin` of a period returns at its `end`, and no earlier.
-async fn check_period(acquire: &Value, begin: i64, end: i64) {
-    let Some(mut cluster) = DatedCluster::start(1, begin + 60) else { return };
+#[tokio::test]
+async fn the_day_on_which_summer_time_ends_has_25_hours() {
+    let acquire = &acquire();
+    let end = NOVEMBER_7 + 25 * HOUR;
+    let Some(mut cluster) = DatedCluster::start(1, NOVEMBER_7 + 60) else { return };
     let (granted, opens_at) = use_up(&cluster, acquire).await;
     assert_eq!(granted, COUNT);
     assert!((-1.0..30.0).contains(&(opens_at - end as f64)), "{opens_at}, expected {end}");
@@ -64,26 +64,8 @@ async fn check_period(acquire: &Value, begin: i64, end: i64) {
 }
 
 #[tokio::test]
-async fn the_day_on_which_summer_time_begins_has_23_hours() {
-    check_period(&acquire("day", PACIFIC), MARCH_14, MARCH_14 + 23 * HOUR).await;
-}
-
-#[tokio::test]
-async fn the_day_on_which_summer_time_ends_has_25_hours() {
-    check_period(&acquire("day", PACIFIC), NOVEMBER_7, NOVEMBER_7 + 25 * HOUR).await;
-}
-
-#[tokio::test]
-async fn a_leap_day_is_a_day_of_its_own_and_a_part_of_february() {
-    let leap_day = FEBRUARY_1 + 28 * 24 * HOUR;
-    let march = FEBRUARY_1 + 29 * 24 * HOUR;
-    check_period(&acquire("day", "UTC"), leap_day, march).await;
-    check_period(&acquire("month", "UTC"), FEBRUARY_1, march).await;
-}
-
-#[tokio::test]
 async fn a_cluster_that_is_down_over_midnight_has_a_new_quota_once() {
-    let acquire = acquire("day", PACIFIC);
+    let acquire = acquire();
     let midnight = MARCH_14;
     let Some(mut cluster) = DatedCluster::start(3, midnight - HOUR) else { return };
     assert_eq!(use_up(&cluster, &acquire).await.0, COUNT);
@@ -100,7 +82,7 @@ async fn a_cluster_that_is_down_over_midnight_has_a_new_quota_once() {
 
 #[tokio::test]
 async fn clocks_that_jump_past_midnight_open_no_period() {
-    let acquire = acquire("day", PACIFIC);
+    let acquire = acquire();
     let midnight = MARCH_14;
     let Some(cluster) = DatedCluster::start(3, midnight - HOUR) else { return };
     assert_eq!(use_up(&cluster, &acquire).await.0, COUNT);

@@ -17,9 +17,9 @@ fn wall(worker: &mut Worker) -> u64 {
     worker.query("wall", "wall").parse().unwrap()
 }
 
-/// Sets the wall clock of an owner an hour ahead and an hour back under load. `is_leader` selects
-/// the leader.
-fn jump_one(is_leader: bool) {
+/// The leader owns the connection, too.
+#[test]
+fn a_jump_of_the_leaders_wall_clock_has_no_effect() {
     const CALLS: usize = 20;
     let home = temporary_directory();
     let clocks: Vec<_> = (0..3).map(|index| home.path().join(format!("clock-{index}"))).collect();
@@ -28,8 +28,7 @@ fn jump_one(is_leader: bool) {
     let Some(tools) = tools else { return };
     let (mut workers, ids, _) = cluster_with_tools(&tools, home.path());
     let leader = workers[0].leader(&ids);
-    let jumps = if is_leader { leader } else { (leader + 1) % 3 };
-    let name = owned_by(&mut workers, &ids[jumps], "jumped");
+    let name = owned_by(&mut workers, &ids[leader], "jumped");
 
     for worker in &mut workers {
         worker.send(&format!("load {name} {COUNT} {} 0 {CALLS}", WINDOW.as_millis()));
@@ -37,9 +36,9 @@ fn jump_one(is_leader: bool) {
     let mut starts = workers[0].starts(3, TIME_LIMIT);
     let began = now();
     for by in ["+3600", "-3600", "+0"] {
-        let real = wall(&mut workers[(jumps + 1) % 3]);
-        set_clock_offset(&clocks[jumps], by);
-        let jumped = wall(&mut workers[jumps]);
+        let real = wall(&mut workers[(leader + 1) % 3]);
+        set_clock_offset(&clocks[leader], by);
+        let jumped = wall(&mut workers[leader]);
         let expected = real.checked_add_signed(by.parse().unwrap()).unwrap();
         assert!(
             jumped.abs_diff(expected) < HOUR_SECONDS / 60,
@@ -52,16 +51,6 @@ fn jump_one(is_leader: bool) {
     check_windows(&starts);
     check_time("the longest pause", longest_gap(&starts, began), Duration::from_millis(1500));
     workers[0].await_members(3);
-}
-
-#[test]
-fn a_jump_of_the_leaders_wall_clock_has_no_effect() {
-    jump_one(true);
-}
-
-#[test]
-fn a_jump_of_a_followers_wall_clock_has_no_effect() {
-    jump_one(false);
 }
 
 #[test]

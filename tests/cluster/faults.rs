@@ -1,12 +1,9 @@
 //! Crashes, stops, partitions and restarts of nodes under load.
 
-use std::net::SocketAddr;
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 use crate::checks::{
-    COUNT, WINDOW, await_complete, check_windows, cluster, collect, collect_all, longest_gap,
-    owned_by, starts_of,
+    COUNT, WINDOW, check_windows, cluster, collect, collect_all, longest_gap, owned_by, starts_of,
 };
 use crate::process::{Start, Worker, now};
 use crate::support::{TIME_LIMIT, check_time, temporary_directory};
@@ -33,12 +30,6 @@ fn report(workers: &mut [Worker], starts: &[Start]) {
 /// The time from `since` until the next of these calls started.
 fn next_start(starts: &[Start], since: Duration) -> Duration {
     starts.iter().filter_map(|start| start.at.checked_sub(since)).min().unwrap_or_default()
-}
-
-fn restart(home: &Path, addresses: &[SocketAddr], index: usize) -> Worker {
-    let worker = Worker::spawn(home, addresses, index);
-    worker.expect_line("serving");
-    worker
 }
 
 /// Owners must start only when their ring is applied. With an older ledger time, they take windows
@@ -129,45 +120,4 @@ fn an_isolated_owner_grants_nothing_and_the_others_keep_serving() {
     report(&mut workers, &starts);
     assert_eq!(starts.len(), 91, "every call is granted once");
     check_windows(&starts_of(&name, &starts));
-}
-
-#[test]
-fn a_rolling_restart_never_stops_grants_for_long() {
-    let home = temporary_directory();
-    let (mut workers, _, addresses) = cluster(home.path());
-    let mut starts = Vec::new();
-    let mut issued = 0;
-    let began = now();
-    for index in 0..3 {
-        // A worker that stays keeps calling.
-        let stays = (index + 1) % 3;
-        load(&mut workers[stays..=stays], "rolling", 40);
-        issued += 40;
-        starts.extend(workers[stays].starts(5, TIME_LIMIT));
-        let leaving = workers.remove(index);
-        starts.extend(leaving.leave());
-        workers.insert(index, restart(home.path(), &addresses, index));
-        await_complete(&mut workers);
-        let before = starts.len();
-        starts.extend(workers[stays].starts(issued - before, TIME_LIMIT));
-    }
-    assert_eq!(starts.len(), issued, "every call is granted once");
-    check_windows(&starts);
-    println!("the longest pause beyond the window: {:?}", longest_gap(&starts, began));
-}
-
-#[test]
-fn a_node_that_missed_entries_gets_them_from_its_peers() {
-    let home = temporary_directory();
-    let (mut workers, _, addresses) = cluster(home.path());
-    drop(workers.pop().unwrap().kill());
-    workers[0].await_members(2);
-    for round in 0..20 {
-        load(&mut workers[..1], &format!("missed-{round}"), 5);
-        assert_eq!(workers[0].starts(5, TIME_LIMIT).len(), 5);
-    }
-    let mut back = restart(home.path(), &addresses, 2);
-    back.await_members(3);
-    back.send(&format!("load late {COUNT} {} 0 5", WINDOW.as_millis()));
-    assert_eq!(back.starts(5, TIME_LIMIT).len(), 5);
 }

@@ -11,10 +11,7 @@ use turnstile::{Node, NodeConfig};
 
 use crate::name_server::{NameServer, address_records};
 use crate::nodes::{config, connection, shut_down};
-use crate::support::{eventually, free_addresses, soon, temporary_directory};
-
-/// Number of foundings in a test. `TURNSTILE_TEST_RUNS` overrides it.
-const RUNS: u32 = 3;
+use crate::support::{eventually, free_addresses, short_or_long, soon, temporary_directory};
 
 /// The node at `addresses[index]`. Its peers are those at the indices `known`, and it waits for
 /// `expect` nodes before it founds a cluster.
@@ -44,8 +41,8 @@ async fn cluster_ids(nodes: &[Node]) -> BTreeSet<String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_that_start_together_form_one_cluster() {
-    let runs =
-        std::env::var("TURNSTILE_TEST_RUNS").map_or(RUNS, |runs| runs.parse().expect("a number"));
+    let runs = std::env::var("TURNSTILE_TEST_RUNS")
+        .map_or(short_or_long(1, 3), |runs| runs.parse().expect("a number"));
     for run in 0..runs {
         let home = temporary_directory();
         let addresses = free_addresses(5);

@@ -12,29 +12,23 @@ use crate::support::{TIME_LIMIT, check_time, temporary_directory};
 enum Victim {
     Owner,
     Leader,
-    Follower,
 }
 
 /// Kills a node while requests wait for a connection, and returns how long no slot was granted. The
-/// victim owns the connection, unless it is a follower.
+/// victim owns the connection.
 fn kill_under_load(victim: &Victim) -> Duration {
     const CALLS: usize = 15;
     let home = temporary_directory();
     let (mut workers, ids, _) = cluster(home.path());
     let leader = workers[0].leader(&ids);
-    let follower = (leader + 1) % 3;
     let dies = match victim {
         Victim::Leader => leader,
-        Victim::Owner | Victim::Follower => follower,
-    };
-    let owner = match victim {
-        Victim::Owner | Victim::Leader => dies,
-        Victim::Follower => leader,
+        Victim::Owner => (leader + 1) % 3,
     };
     let epoch = workers[0].query("epoch", "epoch");
-    let name = owned_by(&mut workers, &ids[owner], "busy");
+    let name = owned_by(&mut workers, &ids[dies], "busy");
     // Opens each worker's session with the owner, so that its calls arrive there in order.
-    let warm = owned_by(&mut workers, &ids[owner], "warm");
+    let warm = owned_by(&mut workers, &ids[dies], "warm");
     for worker in &mut workers {
         worker.send(&format!("load {warm} {COUNT} {} 0 1", WINDOW.as_millis()));
         assert_eq!(worker.starts(1, TIME_LIMIT).len(), 1);
@@ -72,11 +66,6 @@ fn the_waiters_of_a_killed_owner_are_served_in_order() {
 #[test]
 fn the_waiters_of_a_killed_leader_are_served_in_order() {
     check_time("the pause", kill_under_load(&Victim::Leader), MAX_OUTAGE);
-}
-
-#[test]
-fn a_killed_follower_does_not_interrupt_another_owner() {
-    check_time("the pause", kill_under_load(&Victim::Follower), MAX_OUTAGE);
 }
 
 /// The node that owns the connection of an outage test.

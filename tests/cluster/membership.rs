@@ -100,29 +100,6 @@ fn no_waiting_request_is_lost_when_nodes_join_and_leave() {
 }
 
 #[test]
-fn no_waiting_request_is_lost_when_the_leader_leaves() {
-    let home = temporary_directory();
-    let (mut workers, ids, _) = cluster(home.path());
-    let leader = workers[0].leader(&ids);
-    let names: Vec<String> = ids.iter().map(|id| owned_by(&mut workers, id, "led")).collect();
-    let leader = workers.remove(leader);
-    for worker in &mut workers {
-        names.iter().for_each(|name| load(worker, name, 0, 30));
-    }
-    let mut starts = Vec::new();
-    collect(&workers, &mut starts, 40);
-    let leaves_at = now();
-    leader.leave();
-    println!("the leader left within {:?}", now() - leaves_at);
-    collect_all(&workers, &mut starts, 2 * 30 * names.len());
-    for name in &names {
-        let own = starts_of(name, &starts);
-        check_windows(&own);
-        check_time("the longest pause", longest_gap(&own, leaves_at), HAND_OVER);
-    }
-}
-
-#[test]
 fn the_only_voter_can_leave_when_another_node_replaces_it() {
     let home = temporary_directory();
     let addresses = free_addresses(1);

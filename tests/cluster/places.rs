@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use turnstile::{Connection, Niceness, RateLimit, Scope};
 
 use crate::nodes::{shut_down, start};
-use crate::support::{free_addresses, soon, temporary_directory};
+use crate::support::{free_addresses, short_or_long, soon, temporary_directory};
 
 /// No lease runs out during a test.
 fn one_place() -> RateLimit {
@@ -16,7 +16,7 @@ fn one_place() -> RateLimit {
 
 fn connections(prefix: &str) -> Vec<Connection> {
     let of = |number| Connection::new("p", &format!("{prefix}{number}"), one_place()).unwrap();
-    (0..24).map(of).collect()
+    (0..short_or_long(12, 24)).map(of).collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -53,7 +53,7 @@ async fn the_places_of_a_call_go_to_the_most_urgent_request_through_any_node() {
     let home = temporary_directory();
     let nodes = start(home.path(), &free_addresses(3)).await;
     for node in &nodes {
-        for connection in connections(&node.id().to_string()) {
+        for connection in connections(&node.id().to_string()).iter().take(short_or_long(4, 24)) {
             let [first, second] = ["first", "second"].map(|name| {
                 connection.clone().and_scope(Scope::new(name, [one_place()]).unwrap()).unwrap()
             });

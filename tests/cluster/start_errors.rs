@@ -60,14 +60,14 @@ async fn acquire_on_all(nodes: &[Node]) {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_peer_address_in_use_is_reported_and_its_node_keeps_serving() {
     let home = temporary_directory();
-    let addresses = free_addresses(3);
+    let addresses = free_addresses(1);
     let nodes = start(home.path(), &addresses).await;
     let another = temporary_directory();
-    let refused = soon(Node::start(config(another.path(), &addresses, 1))).await.unwrap_err();
+    let refused = soon(Node::start(config(another.path(), &addresses, 0))).await.unwrap_err();
     assert!(matches!(refused, StartError::Listen(_)), "{refused:?}");
     let reason = format!(
         "could not listen for peers on {}: Address already in use (os error 98)",
-        addresses[1]
+        addresses[0]
     );
     assert_eq!(refused.to_string(), reason);
     acquire_on_all(&nodes).await;

@@ -39,7 +39,9 @@ async fn kill_majority(storage: &[&str], stay_listed: bool) -> Healed {
     let mut fleet = Fleet::of_four(&[storage, &["--cold-start-hold=1s"]].concat()).await;
     let (killed, mut running) = fleet.two_voters_and_rest(&[0, 1, 2, 3]).await;
     let survivor = fleet.api(running[1]).clone();
-    eventually("the hold ends", async || survivor.take("daily", 2, 86_400).await).await;
+    // The first cluster has no predecessor to wait for.
+    survivor.succeed("end-wait").await;
+    eventually("the first slot", async || survivor.take("daily", 2, 86_400).await).await;
     eventually("the other slot", async || survivor.take("daily", 2, 86_400).await).await;
     survivor.succeed("pause --platform test --connection paused").await;
     survivor.succeed("limits set --platform test --connection strict --limit 1/1h").await;

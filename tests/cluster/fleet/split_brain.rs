@@ -25,7 +25,11 @@ fn lose_dns(fleet: &mut Fleet, pods: &[usize]) {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_without_dns_has_stopped_when_its_replacement_grants() {
     let mut fleet = Fleet::new(&["--memory", "--cold-start-hold=1s", "--heal-delay=8s"]);
-    let old = start_three(&mut fleet).await;
+    let old = fleet.start(3);
+    fleet.until_complete(&old).await;
+    // Only the wait of the replacement matters.
+    fleet.api(old[0]).succeed("end-wait").await;
+    eventually("a grant", async || grants(&fleet, old[0]).await).await;
     lose_dns(&mut fleet, &old);
     fleet.set_listed(&old, false);
     start_three(&mut fleet).await;
