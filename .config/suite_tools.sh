@@ -94,15 +94,20 @@ node_tests() { # FILE…
 readonly WAITING_TESTS=(
     fleet::days::
     fleet::doctor::
+    fleet::operator::an_outage
     fleet::replacement::a_cluster_that_ends
     fleet::slow_pods::
+    fleet::split_brain::a_cluster_that_may_have_been_replaced
+    grpc::client_log::many_long_waits
     slow_disks::
 )
 
 # The long suite `chaos` has these.
 readonly SLOW_TESTS=(
+    bad_sessions::a_stalled_session
     check::tests::servers::a_correct_server
     cli::admin::limits_are_listed_beyond_the_first_page
+    cli::export::a_bad_import
     consensus::tests::a_shutdown_while_a_snapshot
     demo::clients_with_shares
     demo::the_demo_heals
@@ -110,11 +115,16 @@ readonly SLOW_TESTS=(
     fleet::healing::a_fleet_of_workers_in_rust
     fleet::healing::a_survivor_continues
     format_3::tests::a_converted_entry_gives
+    gateway::operators::what_a_call_has_answered
+    grpc::rust_backlog::a_long_list_waits
     http::openapi::the_server_conforms
+    node::headroom::
     node::memory::idle_connections
     node::snapshots::
     node_status::tests::a_ring_with_the_most_shards
     observers::killing_an_observer_of_a_large
+    operations::many_clients::health_checks_with_tls
     pages::every_example_runs
     rolling_deploy::
+    snapshots::a_returning_node_restores
 )

@@ -24,7 +24,6 @@ mod clocks;
 mod dated;
 mod discovery;
 mod embedded;
-mod explain;
 mod fake_peer;
 mod faults;
 mod fleet;
