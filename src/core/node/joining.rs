@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 
+use super::tasks::Tasks;
 use crate::clock;
 use crate::config::ClusterConfig;
 use crate::consensus::Consensus;
@@ -31,13 +31,13 @@ pub(super) async fn join_cluster(
     consensus: &Arc<Consensus>,
     submitter: &Submitter,
     may_own: watch::Sender<bool>,
-    tasks: &mut JoinSet<()>,
+    tasks: &mut Tasks,
 ) -> Result<(), StopReason> {
     let parts = peers.parts();
     match kubernetes.clone() {
         Some(kubernetes) => tasks.spawn(PodDiscovery::new(parts, kubernetes).run()),
         None => tasks.spawn(PeerDiscovery::new(parts, cluster.discovery()).run()),
-    };
+    }
     tasks.spawn(StatusLoop::new(parts, Arc::clone(consensus), may_own).run());
     Formation::new(parts, Arc::clone(consensus), cluster.expect, kubernetes).run().await?;
     tasks.spawn(MarkDownLoop::new(parts, Arc::clone(consensus), submitter.clone()).run());

@@ -6,6 +6,7 @@ mod peer_key;
 mod run;
 mod runs;
 mod start_error;
+mod tasks;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 
 use super::StartError;
 use super::continuity::{self, Continuity, Ending};
 use super::joining::{join_cluster, wait_until_serving};
 use super::peer_key::PeerKey;
+use super::tasks::Tasks;
 use crate::admin;
 use crate::clock::Clock;
 use crate::config::{NodeConfig, Storage};
@@ -69,7 +69,7 @@ pub(super) struct Run {
     timeline: Timeline,
     /// The first end that a task has reported.
     end: watch::Sender<Option<RunEnd>>,
-    tasks: JoinSet<()>,
+    tasks: Tasks,
 }
 
 impl Run {
@@ -132,7 +132,7 @@ impl Run {
             owners: None,
             timeline: timeline.clone(),
             end: watch::Sender::new(None),
-            tasks: JoinSet::new(),
+            tasks: Tasks::default(),
         };
         if let (Some(peers), Some(cluster), Some(listener)) = (peers, cluster, listener) {
             let expect = cluster.expect;

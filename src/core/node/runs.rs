@@ -12,10 +12,10 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use tokio::sync::{oneshot, watch};
-use tokio::task::JoinSet;
 
 use super::continuity::Continuity;
 use super::run::{Run, RunEnd, Serving, cold_start_wait_of};
+use super::tasks::Tasks;
 use super::{StartError, set_stop_reason};
 use crate::admin::{Admin, Recovery};
 use crate::checkpoint::Checkpoints;
@@ -71,7 +71,7 @@ pub(super) struct Runs {
     across_runs: AcrossRuns,
     continuity: Continuity,
     /// The tasks that outlive a run. Dropping the set aborts them.
-    tasks: JoinSet<()>,
+    tasks: Tasks,
 }
 
 impl Runs {
@@ -91,7 +91,7 @@ impl Runs {
         {
             return Err(StartError::Exposed { address: cluster.listen });
         }
-        let mut tasks = JoinSet::new();
+        let mut tasks = Tasks::default();
         let continuity =
             Continuity::open(&config, checkpoints, &recovery, clock, &mut tasks).await?;
         let opened = consensus::open(&config.storage, config.expected_node, clock).await?;

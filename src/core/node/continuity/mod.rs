@@ -19,11 +19,10 @@ mod saver;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::task::JoinSet;
-
 use self::saver::{Occasion, POLL_INTERVAL, Saver};
 use super::StartError;
 use super::peer_key::PeerKey;
+use super::tasks::Tasks;
 use crate::admin::Recovery;
 use crate::checkpoint::{self, CheckpointPlace, Checkpoints, Store};
 use crate::clock::{self, Clock};
@@ -74,7 +73,7 @@ impl Continuity {
         checkpoints: Option<Checkpoints>,
         recovery: &Recovery,
         clock: Clock,
-        tasks: &mut JoinSet<()>,
+        tasks: &mut Tasks,
     ) -> Result<Self, StartError> {
         let peers = config
             .cluster
