@@ -9,12 +9,15 @@ RUN cargo install --debug --locked cargo-bundle-licenses@5.0.0
 COPY . .
 # With `cli`, the binary also has the lab: `demo`, `load` and `check`.
 ARG COMMANDS=commands
-RUN deploy/packages/notices.py target/release/THIRD-PARTY-NOTICES.txt \
-    && PROFILE=release deploy/packages/compile.sh
+# `dist` is the tuned build, which takes about twice as long.
+ARG PROFILE=release
+RUN deploy/packages/notices.py target/THIRD-PARTY-NOTICES.txt \
+    && deploy/packages/compile.sh \
+    && cp "target/$PROFILE/turnstile" target
 
 FROM ${BASE_IMAGE}
-COPY --from=build /src/target/release/turnstile /usr/bin/turnstile
-COPY --from=build /src/LICENSE /src/target/release/THIRD-PARTY-NOTICES.txt /usr/share/doc/turnstile/
+COPY --from=build /src/target/turnstile /usr/bin/turnstile
+COPY --from=build /src/LICENSE /src/target/THIRD-PARTY-NOTICES.txt /usr/share/doc/turnstile/
 USER 65532:65532
 EXPOSE 7878 7978
 ENTRYPOINT ["/usr/bin/turnstile"]

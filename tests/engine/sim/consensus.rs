@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use rand::RngExt as _;
 use turnstile_engine::accounting::ledger::{Command, CommandOutcome, LedgerEntry, Level, Verdict};
+use turnstile_engine::cluster::membership::Role;
 use turnstile_engine::model::grant::LogIndex;
 use turnstile_engine::scheduling::proposals::{
     PendingProposal, Progress, RETRY_AFTER, results_by_inbox,
