@@ -13,7 +13,7 @@ export PATH=$HOME/.cargo/bin:$PATH:$ROOT/target/programs/usr/sbin:$ROOT/target/p
 export TEMPORAL_CLI=${TEMPORAL_CLI:-$TOOLS/temporal/bin/temporal}
 export RABBITMQ_BIN=$TOOLS/rabbitmq/bin
 # How often a trial with a measured time is repeated.
-export TURNSTILE_TEST_RUNS=${RUNS:-}
+[ -z "${RUNS:-}" ] || export TURNSTILE_TEST_RUNS=$RUNS
 [[ ${TURNSTILE_BIN:-/} = /* ]] || TURNSTILE_BIN=$ROOT/$TURNSTILE_BIN
 readonly BINARY=${TURNSTILE_BIN:-$ROOT/target/debug/turnstile}
 
@@ -54,7 +54,10 @@ optimised() { # COMMAND ARGUMENT…
 
 # nextest runs the tests of all programs side by side. It is not required. Most tests wait, so they
 # need the same number of threads on any machine.
-rust_tests() { # FILTER…
+rust_tests() { # FILTER… --skip=FILTER…
+    # nextest takes a flag's value only as a word of its own.
+    # shellcheck disable=SC2068
+    set -- ${@/#--skip=/--skip }
     if cargo nextest --version >/dev/null 2>&1; then
         "$CARGO" nextest --tests --no-tests=pass -- "$@"
     else

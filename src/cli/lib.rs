@@ -19,6 +19,7 @@ mod config_command;
 pub mod exit;
 mod force_new_cluster;
 #[cfg(test)]
+#[expect(dead_code, reason = "other crates use the rest")]
 #[path = "../../tests/support/generated.rs"]
 mod generated;
 pub mod help;
