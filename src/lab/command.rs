@@ -12,7 +12,7 @@ enum Command {
     /// Saturate emulated platforms and check every guarantee
     Demo(demo::DemoArgs),
     /// Generate load and report how long callers waited
-    Load(load::LoadArgs),
+    Load(Box<load::LoadArgs>),
     /// Check recorded histories; exit code 0 if all guarantees held, 1 if not, 2 if undecided
     Check(check::CheckArgs),
     /// Emulate rate-limited platforms over HTTP, for the demo and tests
@@ -67,7 +67,7 @@ pub fn run(arguments: &ArgMatches) -> Option<ExitCode> {
 fn dispatch(command: Command) -> Result<ExitCode, LabError> {
     match command {
         Command::Demo(args) => return Ok(runtime()?.block_on(demo::run(args))?),
-        Command::Load(args) => return Ok(runtime()?.block_on(load::run(args))?),
+        Command::Load(args) => return Ok(runtime()?.block_on(load::run(*args))?),
         Command::Check(args) => return Ok(check::run(&args)?),
         Command::Platform(args) => runtime()?.block_on(platform::run(args))?,
         Command::DemoClient(args) => runtime()?.block_on(demo::run_client(args))?,
