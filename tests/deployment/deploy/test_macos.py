@@ -69,9 +69,10 @@ def test_the_makefile_is_read(variables: dict[str, str]) -> None:
 
 def test_the_demo_is_built_once(variables: dict[str, str], tmp_path: Path) -> None:
     checkout = tmp_path / "checkout"
-    for folder in ("deploy", "src", "target/debug"):
+    for folder in ("deploy/packages", "src", "target/debug"):
         (checkout / folder).mkdir(parents=True)
-    for name in ("Makefile", "Cargo.toml", "Cargo.lock", "deploy/program.sh"):
+    scripts = ("deploy/program.sh", "deploy/packages/announce.sh")
+    for name in ("Makefile", "Cargo.toml", "Cargo.lock", *scripts):
         shutil.copy(ROOT / name, checkout / name)
     for name in ("clients", "examples", ".config"):
         (checkout / name).symlink_to(ROOT / name)
