@@ -26,10 +26,11 @@ part_conformance() {
 
 # Installations, large backlogs and the differential suites of job systems are long tests.
 part_python() {
+    local package="not test_package.py or generated_code or development_node"
+    local temporal="not test_temporal.py or grace or priority_key_1 or default_niceness or is_deferred"
     pytest_in tests/support/python
     pytest_in clients/python --ignore=tests/test_{celery_backlog,celery_example,temporal_backlog}.py \
-        -k "(not test_package.py or generated_code or development_node) and
-            (not test_temporal.py or grace or priority_key_1 or default_niceness or is_deferred)"
+        -k "($package) and ($temporal)"
     pytest_in clients/python -n 2 tests/same_result/test_{adaptors,settings,sdk_recipe,fake,plain}.py
 }
 
