@@ -9,7 +9,7 @@ RUN cargo install --debug --locked cargo-bundle-licenses@5.0.0
 COPY . .
 # With `cli`, the binary also has the lab: `demo`, `load` and `check`.
 ARG COMMANDS=commands
-# `dist` is the tuned build, which takes about twice as long.
+# `dist` is the tuned build, which takes longer.
 ARG PROFILE=release
 RUN deploy/packages/notices.py target/THIRD-PARTY-NOTICES.txt \
     && deploy/packages/compile.sh \

@@ -5,8 +5,6 @@
 //!
 //! What is public here serves the binary and the lab, and may change.
 
-#![allow(missing_debug_implementations, reason = "the types are public only for the binary")]
-
 #[doc(hidden)]
 pub mod admin;
 mod algorithms;

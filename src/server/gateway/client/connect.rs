@@ -235,7 +235,7 @@ impl Tls {
 }
 
 #[cfg(test)]
-#[allow(dead_code, unreachable_pub, reason = "the lab, which is above this crate, exports it")]
+#[expect(dead_code, unreachable_pub, reason = "the lab, which is above this crate, exports it")]
 #[path = "../../../lab/name_server.rs"]
 mod name_server;
 
