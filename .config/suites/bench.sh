@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034
 # The measurements of docs/performance.md, for `make bench`. They need an idle machine.
 
-SHORT_PARTS="peers scale utilisation margins workers failover memory backlogs"
+SHORT_PARTS="peers scale utilisation margins workers failover kubernetes memory backlogs"
 
 export TURNSTILE_TEST_LONG=1
 # The tuned binary of a release, unless TURNSTILE_BIN names another one.
@@ -55,6 +55,14 @@ part_failover() {
     TURNSTILE_TEST_RUNS=${RUNS:-10} rust_tests_alone kills::owners
     TURNSTILE_TEST_TIMED=1 TURNSTILE_TEST_LONG='' "$CARGO" test --test cluster --test surfaces -- \
         --test-threads 1 ${ONLY:+"$ONLY"}
+}
+
+# The times without a grant in deploys and faults, against their targets.
+part_kubernetes() {
+    need kubernetes
+    WITH_KUBERNETES=1 need_binary
+    PATH=$TOOLS/kubernetes/bin:$PATH TURNSTILE_TEST_TIMED=1 \
+        pytest_in tests/deployment/kubernetes
 }
 
 # What fits into nodes of each size. Needs root, for cgroups.

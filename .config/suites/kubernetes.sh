@@ -24,8 +24,7 @@ part_manifests() {
 
 part_fleets() {
     if is_long; then
-        pytest_in tests/deployment/kubernetes -m "not alone" -n 4
-        pytest_in tests/deployment/kubernetes -m alone
+        pytest_in tests/deployment/kubernetes -n 8
     else
         pytest_in tests/deployment/kubernetes -n 4 -k "not (force or replaced)" \
             test_{days,embedded,peer_key,stopping,targets}.py
@@ -37,5 +36,5 @@ part_soak() {
 }
 
 round() {
-    pytest_in tests/deployment/kubernetes -m "not alone" -n 2 --draw 2 test_{days,targets}.py
+    pytest_in tests/deployment/kubernetes -n 4 --draw 4 test_{days,targets}.py
 }

@@ -88,15 +88,14 @@ def test_a_list_begins_again_when_its_continue_token_has_expired(
         if "continue" in request.query and not expired:
             expired.append(request.query["continue"])
             # The next list has another version, and so other tokens.
-            others[0].show_as_running()
+            first.show_as_running()
         return Failure(410, "Expired") if request.query.get("continue") in expired else None
 
-    others = [fleet.create(), fleet.create()]
-    others[1].show_as_running()
+    # The second pod stays pending: beside two silent peers, the node would not serve.
+    first, _ = fleet.create(), fleet.create()
     relay.rule = expire
     (pod,) = fleet.start()
-    for other in others:
-        until_known(pod, other)
+    until_known(pod, first)
     lists = [("continue" in it.query, it.status) for it in relay.seen("list pods")]
     assert lists[:4] == [(False, 200), (True, 410), (False, 200), (True, 200)]
 

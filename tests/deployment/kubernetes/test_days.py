@@ -120,7 +120,6 @@ def test_two_pods_heal_when_the_leader_restarts_without_its_log(
 
 
 @pytest.mark.long
-@pytest.mark.alone
 def test_a_stalled_pod_delays_a_first_deploy_by_no_more_than_its_stall(
     fleet: Fleet, figures: Figures, run: int
 ) -> None:

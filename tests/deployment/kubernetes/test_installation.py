@@ -26,7 +26,6 @@ def change_workers(workload):
     workload.pod["containers"][0]["image"] += "-next"
 
 
-@pytest.mark.alone
 @pytest.mark.parametrize("size", [1, 4, 12])
 @pytest.mark.parametrize("set_up", STANDARD)
 def test_one_apply_adds_nodes_to_a_running_deployment(workload, figures, set_up, size):
@@ -38,10 +37,9 @@ def test_one_apply_adds_nodes_to_a_running_deployment(workload, figures, set_up,
     seconds = granted_at - min(pod.started_at for pod in workload.pods if pod.started_at)
     workload.settle(size, without=plain)
     assert (workload.until_complete(), workload.foundings()) == (workload.namespace.holder(), 1)
-    figures.check(Figure("added to a running Deployment", seconds, FIRST_GRANT_SECONDS, 0))
+    figures.check(Figure("added to a running Deployment", seconds, FIRST_GRANT_SECONDS))
 
 
-@pytest.mark.alone
 @pytest.mark.parametrize("run", range(RUNS))
 def test_scaling_through_zero_forgets_nothing_and_founds_one_cluster(workload, run):
     workload.apply(STANDARD[run % 2], 0)
@@ -81,7 +79,6 @@ def test_the_workload_keeps_its_policy_its_budget_its_class_and_its_account(work
     workload.settle(3, without=[pod])
 
 
-@pytest.mark.alone
 @pytest.mark.parametrize("set_up", ["kustomize", "in-process"])
 @pytest.mark.parametrize(
     ("size", "surge", "unavailable"),
@@ -107,7 +104,7 @@ def test_a_rollout_needs_no_readiness_of_the_nodes(
     if set_up == "kustomize" and unavailable != "100%":
         figures.check(pause("a rollout of sidecars", seconds))
     else:
-        figures.check(Figure("a rollout that may end all old nodes first", seconds, 10, 0))
+        figures.check(Figure("a rollout that may end all old nodes first", seconds, 10))
 
 
 @pytest.mark.parametrize("set_up", STANDARD)

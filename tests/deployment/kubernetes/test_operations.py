@@ -163,7 +163,6 @@ def test_the_command_of_the_manual_drains_a_machine(workload):
     check_state(workload)
 
 
-@pytest.mark.alone
 @pytest.mark.parametrize(
     ("set_up", "values"),
     [("kustomize", {}), ("kustomize", {"namePrefix": "my-"}), ("helm", {"profile": "standard"})],

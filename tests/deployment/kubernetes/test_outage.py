@@ -12,8 +12,8 @@ from fleet import Fleet
 from meter import PER_MINUTE, PER_SECOND, TIGHT
 from relay import Relay
 
-OUTAGE_SECONDS = 600 if IS_LONG else 15
-"""The short one outlasts the records and a mandate with the short form's delay."""
+OUTAGE_SECONDS = 90 if IS_LONG else 15
+"""Each outlasts the records, and a mandate with its form's `heal_delay`."""
 
 
 @pytest.mark.slow

@@ -17,7 +17,6 @@ UNNOTICED = signal.SIGCONT
 """The node of an embedding worker gets no SIGTERM."""
 
 
-@pytest.mark.alone
 @pytest.mark.parametrize("run", range(RUNS))
 def test_votes_leave_pods_that_are_being_deleted(fleet: Fleet, figures: Figures, run: int) -> None:
     cluster = fleet.found(4)

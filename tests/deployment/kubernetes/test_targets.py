@@ -8,7 +8,7 @@ import pytest
 from harness import IS_LONG, PATIENCE
 
 import state
-from figures import HALF_A_HOLD_SECONDS, RUNS, Figure, Figures
+from figures import RUNS, Figure, Figures
 from fleet import Fleet
 from meter import PER_MINUTE, PER_SECOND, TIGHT
 
@@ -16,6 +16,8 @@ START_SECONDS = 3
 """The target for the first grant, from when the pods run."""
 HEALING_SECONDS = 10
 """The target for the first grant without the hold, from when the voters die."""
+COLD_START_SECONDS = {PER_SECOND: 1, PER_MINUTE: 100}
+"""A lost call counts for its window and for the longest margins, because its report is lost too."""
 
 pytestmark = pytest.mark.parametrize("run", range(RUNS))
 
@@ -27,12 +29,11 @@ def start_pods(fleet: Fleet, event: str) -> list[Figure]:
     waits = {limit: meter.first_grant(limit, began) - began for limit in (PER_SECOND, PER_MINUTE)}
     meter.stop()
     return [
-        Figure(f"{event}: per {limit.name}", seconds, START_SECONDS, HALF_A_HOLD_SECONDS)
+        Figure(f"{event}: per {limit.name}", seconds, START_SECONDS)
         for limit, seconds in waits.items()
     ]
 
 
-@pytest.mark.alone
 def test_a_first_deploy_has_no_hold(fleet: Fleet, figures: Figures, run: int) -> None:
     figures.check(*start_pods(fleet, "first deploy"))
     state.set_up(fleet)
@@ -40,7 +41,6 @@ def test_a_first_deploy_has_no_hold(fleet: Fleet, figures: Figures, run: int) ->
     assert fleet.until_complete() == fleet.namespace.holder()
 
 
-@pytest.mark.alone
 @pytest.mark.parametrize("order", ["together", "in turn"])
 def test_pods_that_are_all_replaced_in_order_forget_nothing_and_have_no_hold(
     fleet: Fleet, figures: Figures, order: str, run: int
@@ -83,17 +83,11 @@ def test_a_cluster_heals_without_its_delay_when_two_voters_are_deleted(
         pod.delete_by_force() if deletion == "by force" else pod.delete()
     fleet.start(len(lost))
 
-    figures.check(
-        *(
-            Figure(
-                f"two voters deleted {deletion}: per {limit.name}",
-                meter.first_grant(limit, began, 4 * PATIENCE if IS_LONG else PATIENCE) - began,
-                HEALING_SECONDS + limit.seconds,
-                PATIENCE,
-            )
-            for limit in measured
-        )
-    )
+    for limit in measured:
+        seconds = meter.first_grant(limit, began, 4 * PATIENCE) - began
+        wait = COLD_START_SECONDS[limit]
+        event = f"two voters deleted {deletion}: per {limit.name}"
+        figures.check(Figure(event, seconds, HEALING_SECONDS + wait, PATIENCE + wait))
     state.check_settings(fleet)
     state.check_quota(fleet)
     if not IS_LONG:

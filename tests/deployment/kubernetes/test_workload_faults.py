@@ -56,7 +56,7 @@ def test_two_voters_in_a_crash_loop_are_replaced(workload, figures, set_up):
     began = time.monotonic()
     # Prefetched slots outlast the majority for a moment.
     seconds = meter.first_grant(PER_SECOND, began + 2) - began
-    figures.check(Figure("two voters in a crash loop: per second", seconds, 15, 0))
+    figures.check(Figure("two voters in a crash loop: per second", seconds, 15))
     for pod in voters:
         pod.may_start = True
     workload.settle(5)
@@ -94,7 +94,7 @@ def test_a_majority_that_has_stopped_without_the_api_resumes_with_it(workload, a
     api_access.open()
     began = time.monotonic()
     seconds = meter.first_grant(PER_MINUTE, began) - began
-    figures.check(Figure("the API server returns, and a pod is still lost", seconds, 5, 0))
+    figures.check(Figure("the API server returns, and a pod is still lost", seconds, 5))
     assert workload.namespace.holder() == cluster
     meter.check_limits()
 
@@ -121,6 +121,8 @@ def test_emptying_the_secret_rotates_the_key_without_a_pause(workload, figures):
 
 
 def test_doctor_names_a_typing_error_and_charges_that_only_the_pods_have(workload):
+    # By default, a new cluster waits for whole windows, and no charge is at risk.
+    workload.variables["TURNSTILE_COLD_START_HOLD"] = "60s"
     workload.install("helm", 3, checkpoint=False)
     workload.meter(PER_SECOND).grants_in(3)
     assert (problems(workload), "ERROR" in workload.logs()) == ([], False)
