@@ -8,7 +8,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 export PATH=$HOME/.cargo/bin:$PATH
 
-features=cli,local-async,tower,reqwest-middleware,openapi
+features=cli,standalone,local-async,tower,reqwest-middleware,openapi
 # Only tests with an API server need the client of Kubernetes, which is slow to compile.
 [ "${WITH_KUBERNETES:-}" != 1 ] || features+=,kubernetes
 flags=(--locked --workspace --features "$features")

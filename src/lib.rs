@@ -108,11 +108,13 @@ pub use turnstile_core::{
     Ticket, TimeZone,
 };
 #[cfg(feature = "node")]
-pub use turnstile_core::{CannotHeal, ClusterConfig, Node, NodeConfig, StartError, Storage};
+pub use turnstile_core::{CannotHeal, ClusterConfig, NodeConfig, StartError, Storage};
 #[cfg(feature = "server")]
-pub use turnstile_server::assembly::{
+pub use turnstile_embedded::assembly::{
     InvalidSettings, Server, ServerError, Settings, SettingsBuilder,
 };
+#[cfg(feature = "node")]
+pub use turnstile_embedded::node::Node;
 
 /// Runs `work`, in which serde reads and writes limits and reports as release 0.1.0 did.
 ///
@@ -185,9 +187,10 @@ pub mod local {
 #[cfg(feature = "node")]
 pub mod node {
     pub use turnstile_core::node::{
-        BindError, CodecError, KubernetesError, Level, LogDamage, Node, StartError, StopReason,
+        BindError, CodecError, KubernetesError, Level, LogDamage, StartError, StopReason,
         StorageError, UnknownLevel, UpgradeNeeded,
     };
+    pub use turnstile_embedded::node::Node;
 }
 
 /// TLS 1.3 between processes, with certificates from files that may change while a program runs.
@@ -207,5 +210,5 @@ pub mod telemetry {
 /// A node for the tests of your program, which follows tokio's paused clock.
 #[cfg(feature = "node")]
 pub mod testing {
-    pub use turnstile_core::testing::{Outcome, RecordedRequest, TestNode};
+    pub use turnstile_embedded::testing::{Outcome, RecordedRequest, TestNode};
 }

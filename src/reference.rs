@@ -2,7 +2,7 @@
 
 use clap::{Arg, ArgAction, Command};
 use turnstile_cli::{help, setting_flags};
-use turnstile_server::settings;
+use turnstile_embedded::settings;
 
 use crate::generated::wrapped;
 

@@ -58,7 +58,7 @@ class BinaryHook(BuildHookInterface[Any]):
             # An attribute, so that the folder lasts until the wheel is written.
             self._prefix = TemporaryDirectory()
             command = ["cargo", "install", "--path", str(repository), "--root", self._prefix.name]
-            command += ["--locked", "--features", "cli,kubernetes"]
+            command += ["--locked", "--features", "cli,kubernetes,standalone"]
             if subprocess.run(command, check=False).returncode == 0:
                 return f"{self._prefix.name}/bin/turnstile"
             problem = "cargo could not compile it"

@@ -21,4 +21,4 @@ if [ "$(uname -s)" = Linux ]; then
     fi
 fi
 exec cargo rustc --profile "${PROFILE:-dist}" --locked --features "${COMMANDS:-cli}" \
-    --features kubernetes,jemalloc --bin turnstile "$@"
+    --features kubernetes,standalone,jemalloc --bin turnstile "$@"

@@ -27,6 +27,6 @@ for folder in $PATH; do
 done
 echo "turnstile: ${program:-Node.js} is not installed, and the PATH has no other turnstile." \
     "To get the program for this system, run" \
-    "\`cargo install --git GIT_URL turnstile --locked --features cli,kubernetes\`," \
+    "\`cargo install --git GIT_URL turnstile --locked --features cli,kubernetes,standalone\`," \
     "where GIT_URL is the address of Turnstile's repository." >&2
 exit 127

@@ -3,7 +3,7 @@
 use std::error::Error;
 use std::process::ExitCode;
 
-use turnstile_server::assembly::with_causes;
+use turnstile_embedded::assembly::with_causes;
 
 use crate::secrets;
 use crate::settings::SettingsProblem;

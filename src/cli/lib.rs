@@ -48,7 +48,8 @@ mod upstreams;
 use turnstile_core::{
     clock, config, consensus, discovery, engine, security, spelling, telemetry, wire,
 };
-use turnstile_server::{api, export, gateway, serving, settings};
+use turnstile_embedded::settings;
+use turnstile_server::{api, export, gateway, serving};
 
 pub use command::{RuntimeError, definition, parse, run, runtime};
 

@@ -67,7 +67,7 @@ impl Clock {
     }
 
     /// A clock for a test, which follows that of the current tokio runtime.
-    pub(crate) fn start_simulated() -> Self {
+    pub fn start_simulated() -> Self {
         Self(Origin::Tokio(tokio::time::Instant::now()))
     }
 
@@ -235,7 +235,7 @@ pub(crate) fn timer_of(runtime: &Handle, span: Duration) -> Sleep {
 /// Whether a test has paused the clock of the current tokio runtime.
 #[cfg(feature = "node")]
 #[expect(clippy::disallowed_methods, reason = "this is where the clock is read")]
-pub(crate) fn is_paused() -> bool {
+pub fn is_paused() -> bool {
     let before = tokio::time::Instant::now();
     let real = Instant::now();
     while Instant::now() == real {

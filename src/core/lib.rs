@@ -81,8 +81,6 @@ pub mod spelling;
 pub mod stop_reason;
 #[cfg(feature = "node")]
 pub mod telemetry;
-#[cfg(feature = "node")]
-pub mod testing;
 #[cfg(any(feature = "client", feature = "node"))]
 #[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "each feature uses a part"))]
 #[doc(hidden)]
@@ -106,6 +104,6 @@ pub use engine::model::rate::{Niceness, RateLimit};
 pub use engine::model::scope::Scope;
 pub use engine::model::ticket::Ticket;
 #[cfg(feature = "node")]
-pub use node::{Node, StartError};
+pub use node::StartError;
 #[cfg(any(feature = "client", feature = "node"))]
 pub use stop_reason::StopReason;

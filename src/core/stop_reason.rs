@@ -24,10 +24,10 @@ use crate::engine::accounting::ledger::UnknownLevel;
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum StopReason {
-    /// [`Node::shutdown`](crate::Node::shutdown) was called.
+    /// `Node::shutdown` was called.
     #[error("it was shut down")]
     ShutDown,
-    /// The [`Node`](crate::Node) was dropped without a shutdown.
+    /// The `Node` was dropped without a shutdown.
     #[error("its `Node` was dropped; keep it as long as its throttlers are in use")]
     Dropped,
     /// The tokio runtime in which the node was started has ended.

@@ -16,6 +16,6 @@ use turnstile_core::{
     Connection, Niceness, Permit, RateLimit, Scope, Throttler, client, clock, engine, spelling,
     wire,
 };
-use turnstile_server::settings;
+use turnstile_embedded::settings;
 
 pub use command::{run, with_subcommands};

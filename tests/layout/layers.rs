@@ -10,7 +10,7 @@ use crate::imports::{Imports, code_of, cycles, describe, first_word, read_import
 /// The folders of the engine's layers, lowest first.
 const ENGINE_LAYERS: [&str; 5] = ["base", "model", "cluster", "accounting", "scheduling"];
 
-/// The top modules of each layer in the core and the server, lowest first. These layers have no
+/// The top modules of each layer around the engine, lowest first. These layers have no
 /// folders, because the paths of their modules are released as log targets.
 const OUTER_LAYERS: [&str; 8] = [
     "engine",
@@ -20,11 +20,11 @@ const OUTER_LAYERS: [&str; 8] = [
     "adaptors client local",
     "node testing",
     "api export gateway serving",
-    "settings",
+    "port settings",
     "assembly",
 ];
 
-const OUTER_CRATES: [&str; 2] = ["src/core", "src/server"];
+const OUTER_CRATES: [&str; 3] = ["src/core", "src/server", "src/embedded"];
 
 /// Top modules with their imports.
 struct Layout {
@@ -47,7 +47,11 @@ impl Layout {
     }
 
     fn of_outer_crates(roots: &[PathBuf]) -> Self {
-        let mut imports: Imports = roots.iter().flat_map(|root| read_imports(root, &[])).collect();
+        let mut imports = Imports::new();
+        // Two crates have a module `node`.
+        for (module, imported) in roots.iter().flat_map(|root| read_imports(root, &[])) {
+            imports.entry(module).or_default().extend(imported);
+        }
         // The engine and the helpers of unit tests lie outside these folders.
         let tops: BTreeSet<String> = imports.keys().cloned().collect();
         for imported in imports.values_mut() {

@@ -6,7 +6,8 @@ use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use turnstile::{Node, NodeConfig, Throttler};
-use turnstile_server::api::{self, ApiServices, Bounds, FaultInjection};
+use turnstile_embedded::port;
+use turnstile_server::api::{ApiServices, Bounds, FaultInjection};
 
 use super::deadline::soon;
 use super::waiters::wait_for_waiters;
@@ -37,7 +38,7 @@ impl Server {
         let throttler = node.throttler();
         let served =
             ApiServices::new(throttler.clone(), node.admin()).with_fault_injection(fault_injection);
-        let task = tokio::spawn(api::serve_with_bounds(bounds, served, listener, async {
+        let task = tokio::spawn(port::serve_with_bounds(bounds, served, listener, async {
             drop(stopped.await)
         }));
         Self { node, throttler, address, stop, task }

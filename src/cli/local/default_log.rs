@@ -10,7 +10,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use turnstile_server::assembly::directories::create_data_directory;
+use turnstile_embedded::assembly::directories::create_data_directory;
 
 use super::LocalError;
 use super::record::{self, Predecessor};

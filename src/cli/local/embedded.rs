@@ -7,7 +7,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use turnstile_server::assembly::directories::Directories;
+use turnstile_embedded::assembly::directories::Directories;
 
 use super::record::{HeldRecord, read_if_held};
 use crate::node::Ready;

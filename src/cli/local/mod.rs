@@ -23,7 +23,7 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
-use turnstile_server::assembly::directories::{
+use turnstile_embedded::assembly::directories::{
     self, Directories, DirectoryError, create_data_directory,
 };
 

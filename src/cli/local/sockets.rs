@@ -10,7 +10,7 @@ use std::os::unix::fs::{FileTypeExt as _, symlink};
 use std::os::unix::net::{SocketAddr, UnixStream};
 use std::path::{Path, PathBuf};
 
-use turnstile_server::assembly::directories::{Directories, is_private};
+use turnstile_embedded::assembly::directories::{Directories, is_private};
 
 use super::{ANSWER_TIMEOUT, LocalError};
 use crate::node::Ready;

@@ -24,7 +24,7 @@ use std::num::NonZeroUsize;
 use serde::{Deserialize, Serialize};
 use tokio::runtime::{Builder, Runtime};
 use tracing_subscriber::util::TryInitError;
-use turnstile_server::assembly::{Server, ServerError, Settings};
+use turnstile_embedded::assembly::{Server, ServerError, Settings};
 
 use self::metrics::Recorder;
 use self::shared_socket::{SharedSocket, SharedSocketArgs};

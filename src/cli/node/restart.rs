@@ -5,7 +5,7 @@
 use std::io::ErrorKind;
 use std::time::Duration;
 
-use turnstile_server::assembly::{Server, ServerError, Settings};
+use turnstile_embedded::assembly::{Server, ServerError, Settings};
 
 use crate::clock::{self, Clock};
 use crate::shutdown::Signals;

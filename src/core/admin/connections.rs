@@ -1,5 +1,6 @@
 //! Queries for connections of the whole cluster. Any node can answer them.
 
+use futures_util::future::BoxFuture;
 use futures_util::future::join_all;
 
 use super::{Admin, AdminError, CLUSTER_TIMEOUT};
@@ -77,18 +78,20 @@ impl Admin {
     }
 
     /// Sends a query to a node, which may be this one.
-    pub(super) async fn query(
+    pub(super) fn query(
         &self,
         node: NodeId,
         query: AdminQuery,
-    ) -> Result<AdminReply, NoAnswer> {
-        if node == self.parts().consensus.node() {
-            return Ok(self.parts().responder.answer(query).await);
-        }
-        let peers = self.parts().peers.clone().ok_or(NoAnswer)?;
-        peers.admin_query(node, &query).await.map_err(|error| {
-            events::debug!(%error, "a node did not answer an operator's query");
-            NoAnswer
+    ) -> BoxFuture<'_, Result<AdminReply, NoAnswer>> {
+        Box::pin(async move {
+            if node == self.parts().consensus.node() {
+                return Ok(self.parts().responder.answer(query).await);
+            }
+            let peers = self.parts().peers.clone().ok_or(NoAnswer)?;
+            peers.admin_query(node, &query).await.map_err(|error| {
+                events::debug!(%error, "a node did not answer an operator's query");
+                NoAnswer
+            })
         })
     }
 

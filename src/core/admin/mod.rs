@@ -365,7 +365,8 @@ impl Admin {
     }
 
     /// Returns when the node has been drained. Cancel-safe.
-    pub(crate) async fn drained(&self) {
+    #[doc(hidden)]
+    pub async fn drained(&self) {
         let mut parts = self.parts.subscribe();
         loop {
             let drain = parts.borrow_and_update().drain.clone();

@@ -82,7 +82,7 @@ impl Throttler {
     /// A busy throttler also connects to the other nodes, because the node that owns a connection
     /// answers fastest.
     ///
-    /// The throttler has the same methods as the throttler of a [`Node`](crate::Node) in this
+    /// The throttler has the same methods as the throttler of a `Node` in this
     /// process, and disconnects when its last clone and its last permit are dropped. Its sessions
     /// run on a background thread, so the throttler works in any runtime, and may outlive the
     /// runtime in which it was connected.

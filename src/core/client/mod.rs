@@ -56,7 +56,8 @@ mod permit_ref;
 mod probe;
 mod reconcile;
 #[cfg(feature = "node")]
-pub(crate) mod recorder;
+#[doc(hidden)]
+pub mod recorder;
 #[cfg(feature = "client")]
 mod remote;
 mod reporter;
@@ -155,7 +156,8 @@ impl Throttler {
 
     /// Records the requests of this throttler and of its later clones.
     #[cfg(feature = "node")]
-    pub(crate) fn start_recording(&mut self) -> Arc<Recorder> {
+    #[doc(hidden)]
+    pub fn start_recording(&mut self) -> Arc<Recorder> {
         let recorder = Arc::new(Recorder::new(self.backend.clock()));
         Arc::clone(self.recorder.insert(recorder))
     }

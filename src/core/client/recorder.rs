@@ -12,7 +12,7 @@ use crate::engine::model::rate::Niceness;
 use crate::engine::model::scope::Scoping;
 use crate::engine::scheduling::acquire_request::AcquireRequest;
 
-/// A request that the throttler of a [`TestNode`](crate::testing::TestNode) has made. Its times
+/// A request that the throttler of a `TestNode` has made. Its times
 /// count from the start of that node, by tokio's clock.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -50,7 +50,7 @@ pub enum Outcome {
 }
 
 #[derive(Debug)]
-pub(crate) struct Recorder {
+pub struct Recorder {
     clock: Clock,
     started_at: Timestamp,
     requests: Mutex<Vec<RecordedRequest>>,
@@ -68,7 +68,7 @@ impl Recorder {
         Self { clock, started_at: clock.now(), requests: Mutex::default() }
     }
 
-    pub(crate) fn requests(&self) -> Vec<RecordedRequest> {
+    pub fn requests(&self) -> Vec<RecordedRequest> {
         self.requests.lock().clone()
     }
 

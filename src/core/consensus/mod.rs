@@ -73,6 +73,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::errors::{Fatal, InitializeError, RaftError};
 use thiserror::Error;
@@ -196,58 +197,59 @@ impl Consensus {
     ///
     /// # Errors
     /// When Raft does not start, or the node cannot be bound to its cluster.
-    pub(crate) async fn start(
+    pub(crate) fn start(
         opened: OpenedNode,
         transport: Arc<dyn Transport>,
         clock: Clock,
-    ) -> Result<Self, ConsensusError> {
-        let OpenedNode { node, identity, log, state_machine, timeouts, in_use } = opened;
-        let log_bytes = log.log_bytes();
-        let ledger = state_machine.reader();
-        let level_raised = state_machine.level_raised();
-        let log_reader = log.reader();
-        let failure = StorageFailure([log.failure(), state_machine.failure()]);
-        let elections = Arc::new(Elections::new(timeouts));
-        let acknowledgements = Arc::default();
-        let network = Network {
-            transport: Arc::clone(&transport),
-            elections: Arc::clone(&elections),
-            acknowledgements: Arc::clone(&acknowledgements),
-            clock,
-        };
-        let stopwatches = Stopwatches { disk: log.stopwatch(), ..Stopwatches::default() };
-        let config = raft_config(timeouts).map_err(|error| raft_error(&error))?;
-        let raft =
-            Raft::new(node.get(), config, network, log, state_machine).await.map_err(|error| {
-                failure.reason().map_or(raft_error(&error), ConsensusError::Stopped)
-            })?;
-        elections.watch(&raft);
-        let (roles, publishing) = watch_roles(&raft);
-        tokio::spawn(publishing);
-        let incoming = IncomingSnapshot::default();
-        let consensus = Self {
-            raft,
-            node,
-            identity,
-            transport,
-            ledger,
-            level_raised,
-            log: log_reader,
-            log_bytes,
-            mandate: Arc::default(),
-            roles,
-            elections,
-            acknowledgements,
-            stopwatches,
-            failure,
-            in_use,
-            clock,
-            incoming,
-        };
-        if consensus.has_log().await? {
-            consensus.bind(consensus.identity.cluster()).await?;
-        }
-        Ok(consensus)
+    ) -> BoxFuture<'static, Result<Self, ConsensusError>> {
+        Box::pin(async move {
+            let OpenedNode { node, identity, log, state_machine, timeouts, in_use } = opened;
+            let log_bytes = log.log_bytes();
+            let ledger = state_machine.reader();
+            let level_raised = state_machine.level_raised();
+            let log_reader = log.reader();
+            let failure = StorageFailure([log.failure(), state_machine.failure()]);
+            let elections = Arc::new(Elections::new(timeouts));
+            let acknowledgements = Arc::default();
+            let network = Network {
+                transport: Arc::clone(&transport),
+                elections: Arc::clone(&elections),
+                acknowledgements: Arc::clone(&acknowledgements),
+                clock,
+            };
+            let stopwatches = Stopwatches { disk: log.stopwatch(), ..Stopwatches::default() };
+            let config = raft_config(timeouts).map_err(|error| raft_error(&error))?;
+            let raft = Raft::new(node.get(), config, network, log, state_machine).await.map_err(
+                |error| failure.reason().map_or(raft_error(&error), ConsensusError::Stopped),
+            )?;
+            elections.watch(&raft);
+            let (roles, publishing) = watch_roles(&raft);
+            tokio::spawn(publishing);
+            let incoming = IncomingSnapshot::default();
+            let consensus = Self {
+                raft,
+                node,
+                identity,
+                transport,
+                ledger,
+                level_raised,
+                log: log_reader,
+                log_bytes,
+                mandate: Arc::default(),
+                roles,
+                elections,
+                acknowledgements,
+                stopwatches,
+                failure,
+                in_use,
+                clock,
+                incoming,
+            };
+            if consensus.has_log().await? {
+                consensus.bind(consensus.identity.cluster()).await?;
+            }
+            Ok(consensus)
+        })
     }
 
     /// Binds this node to `cluster`.
@@ -333,7 +335,7 @@ impl Consensus {
     pub(crate) fn submitter(
         &self,
         commit_interval: Duration,
-    ) -> (Submitter, impl Future<Output = ()> + Send + 'static) {
+    ) -> (Submitter, BoxFuture<'static, ()>) {
         let (committer, commits) = Committer::new(self, CommitPacer::new(commit_interval));
         (
             Submitter::new(
@@ -344,7 +346,7 @@ impl Consensus {
                 self.ledger.levels(),
                 self.stopwatches.clone(),
             ),
-            commits,
+            Box::pin(commits),
         )
     }
 

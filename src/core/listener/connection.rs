@@ -10,6 +10,7 @@ use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use hyper::body::Incoming;
 use hyper::server::conn::{http1, http2};
 use hyper::service::{Service as _, service_fn};
@@ -56,88 +57,90 @@ const CALLS_GRACE: Duration = Duration::from_millis(100);
 const MAX_HEADER_BYTES: u32 = 16 * 1024;
 
 /// Serves one connection until it ends, or until the server is draining and its calls have ended.
-pub(super) async fn serve(
+pub(super) fn serve(
     stream: TcpStream,
     from: SocketAddr,
     guard: QuotaGuard,
     active: Arc<Mutex<ActiveServices>>,
     bounds: HttpBounds,
     Entrance { tls, is_loopback, is_for_one_user }: Entrance,
-) {
-    let is_of_other_user = is_for_one_user && !is_own_user(from, &stream).await;
-    let arrival = Arrival { is_tls: tls.is_some(), is_loopback, is_of_other_user };
-    let current = || active.lock().clone();
-    let mut detection = pin!(detect(stream, tls, &guard, bounds.first_byte_timeout));
-    let detected = loop {
-        let mut draining = current().draining;
-        tokio::select! {
-            detected = detection.as_mut() => break detected,
-            () = wait_for_drain(&mut draining) => {}
-        }
-        // The services may have been replaced: then this connection gets the new ones.
-        let draining = current().draining;
-        if *draining.borrow() || draining.has_changed().is_err() {
-            return;
-        }
-    };
-    let Detected { protocol, stream, client } = match detected {
-        Ok(detected) => detected,
-        Err(error @ DetectionError::Tls(_)) => {
-            events::warn!(%from, %error, "refused a connection");
-            return;
-        }
-        Err(error) => {
-            events::debug!(%error, "refused a connection");
-            return;
-        }
-    };
-    let ActiveServices { services: Services { usual, when_full, .. }, draining } = current();
-    let reserved = guard.is_reserved().then(ReservedConnection::default);
-    let is_reserved = reserved.is_some();
-    let services = TowerToHyperService::new(if is_reserved { when_full } else { usual });
-    let extension = reserved.clone();
-    // A call, and the acquire that waits in it, ends as soon as the connection is gone.
-    let services = service_fn(move |mut request: hyper::Request<Incoming>| {
-        request.extensions_mut().insert(RemoteAddress(from));
-        request.extensions_mut().insert(arrival);
-        request.extensions_mut().insert(client.clone());
-        if let Some(reserved) = &extension {
-            request.extensions_mut().insert(reserved.clone());
-        }
-        services.call(request)
-    });
-    let serving = async {
-        match protocol {
-            Protocol::Http2 => {
-                let serving =
-                    http2_builder(bounds).serve_connection(TokioIo::new(stream), services);
-                let shut_down = http2::Connection::graceful_shutdown;
-                until_drained(serving, shut_down, draining, bounds.goaway_delay).await;
+) -> BoxFuture<'static, ()> {
+    Box::pin(async move {
+        let is_of_other_user = is_for_one_user && !is_own_user(from, &stream).await;
+        let arrival = Arrival { is_tls: tls.is_some(), is_loopback, is_of_other_user };
+        let current = || active.lock().clone();
+        let mut detection = pin!(detect(stream, tls, &guard, bounds.first_byte_timeout));
+        let detected = loop {
+            let mut draining = current().draining;
+            tokio::select! {
+                detected = detection.as_mut() => break detected,
+                () = wait_for_drain(&mut draining) => {}
             }
-            Protocol::Http1 if bounds.allows_http1 => {
-                let serving = http1_builder()
-                    .keep_alive(!is_reserved)
-                    .serve_connection(TokioIo::new(stream), services);
-                let shut_down = http1::Connection::graceful_shutdown;
-                until_drained(serving, shut_down, draining, Duration::ZERO).await;
+            // The services may have been replaced: then this connection gets the new ones.
+            let draining = current().draining;
+            if *draining.borrow() || draining.has_changed().is_err() {
+                return;
             }
-            Protocol::Http1 => {
-                events::debug!("refused a connection: its client does not speak HTTP/2")
+        };
+        let Detected { protocol, stream, client } = match detected {
+            Ok(detected) => detected,
+            Err(error @ DetectionError::Tls(_)) => {
+                events::warn!(%from, %error, "refused a connection");
+                return;
+            }
+            Err(error) => {
+                events::debug!(%error, "refused a connection");
+                return;
+            }
+        };
+        let ActiveServices { services: Services { usual, when_full, .. }, draining } = current();
+        let reserved = guard.is_reserved().then(ReservedConnection::default);
+        let is_reserved = reserved.is_some();
+        let services = TowerToHyperService::new(if is_reserved { when_full } else { usual });
+        let extension = reserved.clone();
+        // A call, and the acquire that waits in it, ends as soon as the connection is gone.
+        let services = service_fn(move |mut request: hyper::Request<Incoming>| {
+            request.extensions_mut().insert(RemoteAddress(from));
+            request.extensions_mut().insert(arrival);
+            request.extensions_mut().insert(client.clone());
+            if let Some(reserved) = &extension {
+                request.extensions_mut().insert(reserved.clone());
+            }
+            services.call(request)
+        });
+        let serving = async {
+            match protocol {
+                Protocol::Http2 => {
+                    let serving =
+                        http2_builder(bounds).serve_connection(TokioIo::new(stream), services);
+                    let shut_down = http2::Connection::graceful_shutdown;
+                    until_drained(serving, shut_down, draining, bounds.goaway_delay).await;
+                }
+                Protocol::Http1 if bounds.allows_http1 => {
+                    let serving = http1_builder()
+                        .keep_alive(!is_reserved)
+                        .serve_connection(TokioIo::new(stream), services);
+                    let shut_down = http1::Connection::graceful_shutdown;
+                    until_drained(serving, shut_down, draining, Duration::ZERO).await;
+                }
+                Protocol::Http1 => {
+                    events::debug!("refused a connection: its client does not speak HTTP/2")
+                }
+            }
+        };
+        let mut serving = pin!(serving);
+        if let Some(reserved) = reserved {
+            let calls = guard.unless_displaced(CALLS_GRACE, serving.as_mut());
+            if let Ok(Some(())) = clock::timeout(RESERVED_LIFETIME, calls).await {
+                return;
+            }
+            if !reserved.is_kept() {
+                events::debug!("closed a reserved connection: all regular connections are taken");
+                return;
             }
         }
-    };
-    let mut serving = pin!(serving);
-    if let Some(reserved) = reserved {
-        let calls = guard.unless_displaced(CALLS_GRACE, serving.as_mut());
-        if let Ok(Some(())) = clock::timeout(RESERVED_LIFETIME, calls).await {
-            return;
-        }
-        if !reserved.is_kept() {
-            events::debug!("closed a reserved connection: all regular connections are taken");
-            return;
-        }
-    }
-    serving.await;
+        serving.await;
+    })
 }
 
 async fn is_own_user(from: SocketAddr, stream: &TcpStream) -> bool {

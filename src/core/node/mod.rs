@@ -1,4 +1,7 @@
-//! A node: consensus, owners and a router in one process.
+//! Starts and stops the parts of a node: consensus, owners and a router.
+//!
+//! The crate `turnstile-embedded` boxes these futures, and so compiles them. Installs do not optimise
+//! that crate, so each part that requests pass through boxes its own future.
 
 mod continuity;
 mod joining;
@@ -11,7 +14,6 @@ mod tasks;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use futures_util::future::BoxFuture;
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 
@@ -21,7 +23,7 @@ pub use self::start_error::StartError;
 use crate::admin::{Admin, Recovery};
 use crate::checkpoint::Checkpoints;
 use crate::client::Throttler;
-use crate::clock::{self, Clock};
+use crate::clock::Clock;
 use crate::config::{NodeConfig, Storage};
 pub use crate::consensus::{LogDamage, StorageError};
 pub use crate::engine::accounting::ledger::{Level, UnknownLevel, UpgradeNeeded};
@@ -35,10 +37,9 @@ pub use crate::stop_reason::StopReason;
 use crate::telemetry;
 pub use crate::wire::codec::CodecError;
 
-/// A running node. Dropping it stops it at once. [`Node::shutdown`] first hands its connections
-/// over, and waits until all of its tasks have ended.
+/// What a `Node` consists of. Dropping it stops the node at once.
 #[derive(Debug)]
-pub struct Node {
+pub struct RunningNode {
     id: NodeId,
     throttler: Throttler,
     admin: Admin,
@@ -50,45 +51,12 @@ pub struct Node {
     supervisor: JoinSet<()>,
 }
 
-impl Node {
-    /// Starts a node, and returns when it can serve requests. A node that can own connections has
-    /// then joined the ring, which needs a majority of the voters. An observer then knows the ring.
-    ///
-    /// In a test that has paused tokio's clock, a node without peers and disk follows that clock,
-    /// as a [`TestNode`](crate::testing::TestNode) does.
+impl RunningNode {
+    /// Starts a node, and returns when it serves. `recovery` refers to the node before that.
     ///
     /// # Errors
     /// When the storage, the address for peers or consensus fails. Nothing keeps running then.
-    pub fn start(config: NodeConfig) -> impl Future<Output = Result<Self, StartError>> + Send {
-        let start: BoxFuture<'static, _> = Box::pin(async move {
-            let is_alone = config.cluster.is_none() && config.storage == Storage::Memory;
-            if is_alone && clock::is_paused() {
-                return Self::start_simulated(config).await;
-            }
-            Self::start_with(config, Recovery::default(), None).await
-        });
-        start
-    }
-
-    /// Starts a node that follows tokio's clock. It must have neither peers nor a disk.
-    pub(crate) fn start_simulated(
-        config: NodeConfig,
-    ) -> BoxFuture<'static, Result<Self, StartError>> {
-        Box::pin(Self::open_and_join(config, Recovery::default(), None, Clock::start_simulated))
-    }
-
-    /// Like [`Self::start`]. `recovery` refers to the node before the start has ended.
-    #[doc(hidden)]
-    pub fn start_with(
-        config: NodeConfig,
-        recovery: Recovery,
-        checkpoints: Option<Checkpoints>,
-    ) -> BoxFuture<'static, Result<Self, StartError>> {
-        // As `dyn`, the future is compiled here, and not again in each crate that starts a node.
-        Box::pin(Self::open_and_join(config, recovery, checkpoints, Clock::start))
-    }
-
-    async fn open_and_join(
+    pub async fn start(
         config: NodeConfig,
         recovery: Recovery,
         checkpoints: Option<Checkpoints>,
@@ -132,8 +100,7 @@ impl Node {
         Ok(Self { id, throttler, admin, stopped, is_stop_announced, closing, supervisor })
     }
 
-    /// The id with which the node has started. It gets another one if it joins a cluster that has
-    /// replaced its own; [`Admin::status`] has the current one.
+    /// The id with which the node has started.
     #[must_use]
     pub const fn id(&self) -> NodeId {
         self.id
@@ -160,31 +127,15 @@ impl Node {
         reason.unwrap_or(StopReason::ShutDown)
     }
 
-    /// Returns when the node has been drained: see [`Admin::drain`]. Its process can end then.
-    /// Cancel-safe.
-    pub async fn drained(&self) {
-        self.admin.drained().await;
-    }
-
-    /// Announces that this process has begun to stop, and may be killed before it calls
-    /// [`Self::shutdown`]. Other nodes take the node's vote and connections as soon as they can,
-    /// and the node goes on serving its callers. Call it on SIGTERM if the worker then finishes
-    /// its jobs. A node that finds its peers in Kubernetes needs no announcement.
+    /// Lets other nodes take this node's vote and connections.
     pub fn announce_stop(&self) {
         if !self.is_stop_announced.swap(true, Ordering::Relaxed) {
             events::info!("the worker has begun to stop, so other nodes may take over");
         }
     }
 
-    /// Stops the node. Its waiting requests fail with an error that names the reason. Its
-    /// connections, and its role as a replica, are handed over to other nodes, for at most 10 s.
-    /// Returns when the log is closed and all tasks have ended.
-    pub fn shutdown(self) -> impl Future<Output = ()> + Send {
-        let stop: BoxFuture<'static, _> = Box::pin(self.hand_over_and_stop());
-        stop
-    }
-
-    async fn hand_over_and_stop(mut self) {
+    /// Hands the node's connections and role over, and returns when all tasks have ended.
+    pub async fn shutdown(mut self) {
         let serves = set_stop_reason(&self.stopped, StopReason::ShutDown);
         if serves {
             self.throttler.flush().await;
@@ -197,7 +148,7 @@ impl Node {
     }
 }
 
-impl Drop for Node {
+impl Drop for RunningNode {
     fn drop(&mut self) {
         set_stop_reason(&self.stopped, StopReason::Dropped);
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use futures_util::future::join_all;
 use ractor::ActorRef;
 use serde::{Deserialize, Serialize};
@@ -131,76 +132,86 @@ impl AdminResponder {
     }
 
     /// Answers a query. Connections of shards that crash or do not reply in time are left out.
-    pub(crate) async fn answer(&self, query: AdminQuery) -> AdminReply {
-        match query {
-            AdminQuery::Busiest(top) => AdminReply::Connections(self.busiest(top).await),
-            AdminQuery::Connection(key) => {
-                let clients = self.owners.allocations().shares(&key);
-                let report = self.inspect(key).await;
-                let report = report.map(|mut report| {
-                    report.clients.count = clients.count;
-                    report.clients.largest = clients.largest;
-                    report
-                });
-                AdminReply::Connections(report.into_iter().collect())
+    pub(crate) fn answer(&self, query: AdminQuery) -> BoxFuture<'_, AdminReply> {
+        Box::pin(async move {
+            match query {
+                AdminQuery::Busiest(top) => AdminReply::Connections(self.busiest(top).await),
+                AdminQuery::Connection(key) => {
+                    let clients = self.owners.allocations().shares(&key);
+                    let report = self.inspect(key).await;
+                    let report = report.map(|mut report| {
+                        report.clients.count = clients.count;
+                        report.clients.largest = clients.largest;
+                        report
+                    });
+                    AdminReply::Connections(report.into_iter().collect())
+                }
+                AdminQuery::Policies(platform, after, at_most) => {
+                    let policies = self.ledger.policies();
+                    let policies = policies.borrow();
+                    let has_platform = |pattern: &LimitPattern| {
+                        platform.as_ref().is_none_or(|platform| pattern.platform() == platform)
+                    };
+                    let is_after =
+                        |pattern: &LimitPattern| after.as_ref().is_none_or(|after| pattern > after);
+                    let found = policies
+                        .iter()
+                        .filter(|(pattern, _)| has_platform(pattern) && is_after(pattern));
+                    AdminReply::Policies(
+                        found
+                            .take(at_most)
+                            .map(|(pattern, policy)| ListedPolicy(pattern.clone(), policy.clone()))
+                            .collect(),
+                    )
+                }
+                AdminQuery::Allocation(query) => {
+                    AdminReply::Allocation(self.owners.allocations().answer(query).await)
+                }
+                AdminQuery::Resources => {
+                    let policies = self.ledger.policies();
+                    let policies = policies.borrow();
+                    let resources =
+                        policies.resources().map(|(key, settings)| (key.clone(), settings));
+                    AdminReply::Resources(resources.collect())
+                }
+                AdminQuery::Files(fingerprint) => {
+                    AdminReply::Files(self.ledger.files_status(fingerprint))
+                }
+                AdminQuery::Export(request) => {
+                    AdminReply::Export(self.ledger.copy().export(&request))
+                }
+                AdminQuery::Queue(Some((key, page))) => {
+                    AdminReply::Queue(self.queue(key, page).await)
+                }
+                AdminQuery::Reach(pattern) => {
+                    let ledger = self.ledger.copy();
+                    let visiting =
+                        tokio::task::spawn_blocking(move || Some(ledger.reach(&pattern?)));
+                    AdminReply::Reach(visiting.await.ok().flatten())
+                }
+                AdminQuery::Holders(Some(key)) => {
+                    let list = |reply| Message::ListHolders(key.clone(), reply);
+                    AdminReply::Holders(self.ask_owner(&key, list).await)
+                }
+                AdminQuery::Holders(None) => AdminReply::Holders(None),
+                AdminQuery::Queue(None) => AdminReply::Queue(None),
+                AdminQuery::Survey(listing) => {
+                    AdminReply::Survey(Box::new(self.survey(listing).await))
+                }
+                AdminQuery::Waiters(()) => {
+                    let report = clock::timeout(REPLY_TIMEOUT, self.owners.report()).await;
+                    AdminReply::Waiters(report.unwrap_or_default().waiters)
+                }
+                AdminQuery::EffectiveLimits(key) => {
+                    let policies = self.ledger.policies();
+                    let policy = policies
+                        .borrow()
+                        .effective_policy(&key)
+                        .map(|(pattern, policy)| ListedPolicy(pattern.clone(), policy.clone()));
+                    AdminReply::Policies(policy.into_iter().collect())
+                }
             }
-            AdminQuery::Policies(platform, after, at_most) => {
-                let policies = self.ledger.policies();
-                let policies = policies.borrow();
-                let has_platform = |pattern: &LimitPattern| {
-                    platform.as_ref().is_none_or(|platform| pattern.platform() == platform)
-                };
-                let is_after =
-                    |pattern: &LimitPattern| after.as_ref().is_none_or(|after| pattern > after);
-                let found = policies
-                    .iter()
-                    .filter(|(pattern, _)| has_platform(pattern) && is_after(pattern));
-                AdminReply::Policies(
-                    found
-                        .take(at_most)
-                        .map(|(pattern, policy)| ListedPolicy(pattern.clone(), policy.clone()))
-                        .collect(),
-                )
-            }
-            AdminQuery::Allocation(query) => {
-                AdminReply::Allocation(self.owners.allocations().answer(query).await)
-            }
-            AdminQuery::Resources => {
-                let policies = self.ledger.policies();
-                let policies = policies.borrow();
-                let resources = policies.resources().map(|(key, settings)| (key.clone(), settings));
-                AdminReply::Resources(resources.collect())
-            }
-            AdminQuery::Files(fingerprint) => {
-                AdminReply::Files(self.ledger.files_status(fingerprint))
-            }
-            AdminQuery::Export(request) => AdminReply::Export(self.ledger.copy().export(&request)),
-            AdminQuery::Queue(Some((key, page))) => AdminReply::Queue(self.queue(key, page).await),
-            AdminQuery::Reach(pattern) => {
-                let ledger = self.ledger.copy();
-                let visiting = tokio::task::spawn_blocking(move || Some(ledger.reach(&pattern?)));
-                AdminReply::Reach(visiting.await.ok().flatten())
-            }
-            AdminQuery::Holders(Some(key)) => {
-                let list = |reply| Message::ListHolders(key.clone(), reply);
-                AdminReply::Holders(self.ask_owner(&key, list).await)
-            }
-            AdminQuery::Holders(None) => AdminReply::Holders(None),
-            AdminQuery::Queue(None) => AdminReply::Queue(None),
-            AdminQuery::Survey(listing) => AdminReply::Survey(Box::new(self.survey(listing).await)),
-            AdminQuery::Waiters(()) => {
-                let report = clock::timeout(REPLY_TIMEOUT, self.owners.report()).await;
-                AdminReply::Waiters(report.unwrap_or_default().waiters)
-            }
-            AdminQuery::EffectiveLimits(key) => {
-                let policies = self.ledger.policies();
-                let policy = policies
-                    .borrow()
-                    .effective_policy(&key)
-                    .map(|(pattern, policy)| ListedPolicy(pattern.clone(), policy.clone()));
-                AdminReply::Policies(policy.into_iter().collect())
-            }
-        }
+        })
     }
 
     async fn busiest(&self, top: usize) -> Vec<ConnectionReport> {

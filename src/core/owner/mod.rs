@@ -62,6 +62,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SpawnErr, SupervisionEvent};
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
@@ -135,7 +136,7 @@ impl Owners {
     ///
     /// # Errors
     /// Fails when an actor cannot be spawned.
-    pub(crate) async fn start(
+    pub(crate) fn start(
         node: NodeId,
         config: NodeConfig,
         clock: Clock,
@@ -143,39 +144,41 @@ impl Owners {
         ledger: LedgerReader,
         pending_adjustments: PendingAdjustments,
         memory: Memory,
-    ) -> Result<Self, SpawnErr> {
-        let ids = (0..config.shards.get()).map(|index| ShardId { node, index }).collect();
-        let reader = ledger.clone();
-        let max_keys = config.max_keys;
-        let measured = ledger.clone();
-        memory.follow_ledger(move || measured.size());
-        let allocations = Allocations::new(config.client_timeout, clock);
-        let allocating = proposer.clone();
-        let shared = Arc::new(ShardContext {
-            config,
-            clock,
-            proposer,
-            ledger,
-            loaded: AtomicUsize::new(0),
-            memory: memory.clone(),
-            metrics: ShardMetrics::new(),
-            pending_adjustments: pending_adjustments.clone(),
-        });
-        let table = watch::Sender::new(Vec::new());
-        let shards = table.subscribe();
-        let (supervisor, supervisor_task) =
-            Actor::spawn(None, Supervisor, SupervisorArguments { shared, ids, table }).await?;
-        let handle = OwnersHandle {
-            node,
-            shards,
-            ledger: reader,
-            max_keys,
-            memory,
-            allocations,
-            pending_adjustments,
-        };
-        let allocator = tokio::spawn(run_allocations(handle.clone(), allocating, clock));
-        Ok(Self { handle, supervisor, supervisor_task, allocator })
+    ) -> BoxFuture<'static, Result<Self, SpawnErr>> {
+        Box::pin(async move {
+            let ids = (0..config.shards.get()).map(|index| ShardId { node, index }).collect();
+            let reader = ledger.clone();
+            let max_keys = config.max_keys;
+            let measured = ledger.clone();
+            memory.follow_ledger(move || measured.size());
+            let allocations = Allocations::new(config.client_timeout, clock);
+            let allocating = proposer.clone();
+            let shared = Arc::new(ShardContext {
+                config,
+                clock,
+                proposer,
+                ledger,
+                loaded: AtomicUsize::new(0),
+                memory: memory.clone(),
+                metrics: ShardMetrics::new(),
+                pending_adjustments: pending_adjustments.clone(),
+            });
+            let table = watch::Sender::new(Vec::new());
+            let shards = table.subscribe();
+            let (supervisor, supervisor_task) =
+                Actor::spawn(None, Supervisor, SupervisorArguments { shared, ids, table }).await?;
+            let handle = OwnersHandle {
+                node,
+                shards,
+                ledger: reader,
+                max_keys,
+                memory,
+                allocations,
+                pending_adjustments,
+            };
+            let allocator = tokio::spawn(run_allocations(handle.clone(), allocating, clock));
+            Ok(Self { handle, supervisor, supervisor_task, allocator })
+        })
     }
 
     pub(crate) fn handle(&self) -> OwnersHandle {

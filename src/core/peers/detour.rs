@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
+use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -117,26 +118,28 @@ impl DetourLoop {
     }
 
     /// Keeps a session with each owner that only other nodes reach. Runs until it is dropped.
-    pub(crate) async fn run(self) {
-        let mut running = FuturesUnordered::new();
-        loop {
-            let ring = Arc::clone(&self.rings.borrow());
-            for &owner in ring.members().keys() {
-                let mut detours = self.detours.sessions.lock();
-                if detours.contains_key(&owner) || self.links.session_with(owner).is_some() {
-                    continue;
+    pub(crate) fn run(self) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            let mut running = FuturesUnordered::new();
+            loop {
+                let ring = Arc::clone(&self.rings.borrow());
+                for &owner in ring.members().keys() {
+                    let mut detours = self.detours.sessions.lock();
+                    if detours.contains_key(&owner) || self.links.session_with(owner).is_some() {
+                        continue;
+                    }
+                    if let Some(link) = self.detour_finder.link_towards(owner) {
+                        detours.insert(owner, None);
+                        running.push(self.run_detour(link, owner, self.rings.clone()));
+                    }
                 }
-                if let Some(link) = self.detour_finder.link_towards(owner) {
-                    detours.insert(owner, None);
-                    running.push(self.run_detour(link, owner, self.rings.clone()));
-                }
+                let until_next_check = async {
+                    while running.next().await.is_some() {}
+                    std::future::pending::<()>().await;
+                };
+                clock::timeout(clock::until_tick(CHECK_INTERVAL), until_next_check).await.ok();
             }
-            let until_next_check = async {
-                while running.next().await.is_some() {}
-                std::future::pending::<()>().await;
-            };
-            clock::timeout(clock::until_tick(CHECK_INTERVAL), until_next_check).await.ok();
-        }
+        })
     }
 
     /// Runs a session through the node at `link` until it fails or is no longer needed.

@@ -7,6 +7,7 @@ use std::time::Duration;
 use axum::extract::Request;
 use axum::http::StatusCode;
 use axum::middleware::map_request;
+use futures_util::future::BoxFuture;
 use thiserror::Error;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -66,34 +67,36 @@ impl PeerListener {
 
 /// Serves peers until the node has ended, or until it is dropped. A node that has ended must not
 /// answer pings.
-pub(crate) async fn serve(
+pub(crate) fn serve(
     server: PeerServer,
     listener: TcpListener,
     tls: Option<TlsServer>,
     is_for_own_user: bool,
-) {
-    let node_ended = server.node_ended();
-    let service = PeerServiceServer::new(server);
-    let service = service
-        .max_decoding_message_size(MAX_MESSAGE_BYTES)
-        .max_encoding_message_size(MAX_MESSAGE_BYTES);
-    // Calls between nodes need no drain: their senders retry.
-    let (_drain, draining) = watch::channel(false);
-    let mut usual = Routes::new(service).prepare().into_axum_router();
-    if is_for_own_user {
-        usual = usual.layer(map_request(refuse_other_users));
-    }
-    let services = Services { when_full: usual.clone(), usual, ..Services::default() };
-    let mut http_server = HttpServer::new(listener, services, BOUNDS, draining).with_tls(tls);
-    if is_for_own_user && !http_server.reserve_for_own_user() {
-        events::warn!(
-            "all peers are refused, because the users of sockets are unknown: set up TLS"
-        );
-    }
-    tokio::select! {
-        never = http_server.serve() => match never {},
-        () = node_ended => {}
-    }
+) -> BoxFuture<'static, ()> {
+    Box::pin(async move {
+        let node_ended = server.node_ended();
+        let service = PeerServiceServer::new(server);
+        let service = service
+            .max_decoding_message_size(MAX_MESSAGE_BYTES)
+            .max_encoding_message_size(MAX_MESSAGE_BYTES);
+        // Calls between nodes need no drain: their senders retry.
+        let (_drain, draining) = watch::channel(false);
+        let mut usual = Routes::new(service).prepare().into_axum_router();
+        if is_for_own_user {
+            usual = usual.layer(map_request(refuse_other_users));
+        }
+        let services = Services { when_full: usual.clone(), usual, ..Services::default() };
+        let mut http_server = HttpServer::new(listener, services, BOUNDS, draining).with_tls(tls);
+        if is_for_own_user && !http_server.reserve_for_own_user() {
+            events::warn!(
+                "all peers are refused, because the users of sockets are unknown: set up TLS"
+            );
+        }
+        tokio::select! {
+            never = http_server.serve() => match never {},
+            () = node_ended => {}
+        }
+    })
 }
 
 async fn refuse_other_users(request: Request) -> Result<Request, StatusCode> {

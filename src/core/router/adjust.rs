@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use futures_util::StreamExt as _;
+use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 
 use super::pending_acquire::Owner;
@@ -77,29 +78,32 @@ fn admit(
 
 impl Route {
     /// Sends the node's pending adjustments to the current owners, until the future is dropped.
-    pub(crate) async fn send_pending_adjustments(self, clock: Clock) {
-        let pending = self.owners.pending_adjustments();
-        let admission = Admission::new(0);
-        let send = async |adjustments: Vec<_>| {
-            if let Ok(admission_guard) = admit(&admission, &adjustments) {
-                // If this fails, the cluster is gone.
-                drop(self.adjust(clock, &adjustments, &admission_guard).await);
-            }
-            pending.finish(adjustments.len());
-        };
-        let mut sending = FuturesUnordered::new();
-        loop {
-            let adjustments = tokio::select! {
-                adjustments = pending.take() => adjustments,
-                Some(()) = sending.next() => continue,
+    pub(crate) fn send_pending_adjustments(self, clock: Clock) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            let pending = self.owners.pending_adjustments();
+            let admission = Admission::new(0);
+            let send = async |adjustments: Vec<_>| {
+                if let Ok(admission_guard) = admit(&admission, &adjustments) {
+                    // If this fails, the cluster is gone.
+                    drop(self.adjust(clock, &adjustments, &admission_guard).await);
+                }
+                pending.finish(adjustments.len());
             };
-            let connections = adjustments
-                .chunk_by(|(key, _), (next, _)| key.without_scope() == next.without_scope());
-            for message in connections.flat_map(|of_connection| of_connection.chunks(MAX_TOGETHER))
-            {
-                sending.push(send(message.to_vec()));
+            let mut sending = FuturesUnordered::new();
+            loop {
+                let adjustments = tokio::select! {
+                    adjustments = pending.take() => adjustments,
+                    Some(()) = sending.next() => continue,
+                };
+                let connections = adjustments
+                    .chunk_by(|(key, _), (next, _)| key.without_scope() == next.without_scope());
+                for message in
+                    connections.flat_map(|of_connection| of_connection.chunks(MAX_TOGETHER))
+                {
+                    sending.push(send(message.to_vec()));
+                }
             }
-        }
+        })
     }
 
     /// Sends one message with the adjustments, and repeats the message until an owner answers.

@@ -6,13 +6,16 @@
 //! Promises:
 //! - [`encode`] writes [`Format::OLDEST_WRITTEN`] unless the value needs a newer format.
 //! - [`decode`] reads every value that any release has stored in a supported format.
-//! - A length claimed by the input makes [`decode`] reserve at most 64 MiB, or
-//!   [`MAX_MEMORY_PER_BYTE`] times [`MAX_ENCODED_BYTES`] if the input itself is over 4 MiB.
+//! - A length claimed by the input makes [`decode`] reserve at most [`MAX_MEMORY_PER_BYTE`] times
+//!   the input's own length, or 64 MiB if that is more.
 //!
 //! Must not: decode input from clients. Clients send protobuf.
 
 use bincode::config::{Configuration, Limit, LittleEndian, Varint};
+use bincode::de::read::{BorrowReader as _, SliceReader};
+use bincode::de::{BorrowDecode as _, Decoder as _, DecoderImpl};
 use bincode::error::{DecodeError, EncodeError};
+use bincode::serde::BorrowCompat;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -25,20 +28,13 @@ pub(crate) const MAX_ENCODED_BYTES: usize = 1 << 30;
 /// its limit, not the size of the input: a small `u128` takes 16 bytes and is encoded in one.
 pub(crate) const MAX_MEMORY_PER_BYTE: usize = 16;
 
-/// Inputs up to this length in bytes are decoded with the [`TIGHT`] limit.
+/// A shorter input may reserve as much memory as one of this length in bytes.
 const SMALL_INPUT_BYTES: usize = 4 << 20;
 
+const MAX_MEMORY: usize = MAX_ENCODED_BYTES.saturating_mul(MAX_MEMORY_PER_BYTE);
+
 const ENCODING: Configuration<LittleEndian, Varint> = bincode::config::standard();
-const TIGHT: Configuration<
-    LittleEndian,
-    Varint,
-    Limit<{ SMALL_INPUT_BYTES * MAX_MEMORY_PER_BYTE }>,
-> = ENCODING.with_limit();
-const WIDE: Configuration<
-    LittleEndian,
-    Varint,
-    Limit<{ MAX_ENCODED_BYTES.saturating_mul(MAX_MEMORY_PER_BYTE) }>,
-> = ENCODING.with_limit();
+const DECODING: Configuration<LittleEndian, Varint, Limit<MAX_MEMORY>> = ENCODING.with_limit();
 
 /// An error while encoding or decoding a value.
 #[derive(Debug, thiserror::Error)]
@@ -172,12 +168,14 @@ pub(crate) fn decode_if<T: DeserializeOwned>(
     if !is_readable(Format::new(found)) {
         return Err(CodecError::UnknownVersion { found });
     }
-    let (decoded, _) = Format::new(found).apply(|| match body.len() {
-        0..=SMALL_INPUT_BYTES => bincode::serde::decode_from_slice(body, TIGHT),
-        _ => bincode::serde::decode_from_slice(body, WIDE),
-    });
-    let (value, read) = decoded.map_err(CodecError::Decode)?;
-    match body.len().saturating_sub(read) {
+    let mut decoder = DecoderImpl::new(SliceReader::new(body), DECODING, ());
+    // bincode's limit is a type, so a second one would compile every decoder twice. Claiming the
+    // difference has the same effect.
+    let allowed = body.len().max(SMALL_INPUT_BYTES).saturating_mul(MAX_MEMORY_PER_BYTE);
+    decoder.claim_bytes_read(MAX_MEMORY.saturating_sub(allowed)).map_err(CodecError::Decode)?;
+    let (decoded, _) = Format::new(found).apply(|| BorrowCompat::borrow_decode(&mut decoder));
+    let BorrowCompat(value) = decoded.map_err(CodecError::Decode)?;
+    match std::iter::from_fn(|| decoder.reader().take_bytes(1).ok()).count() {
         0 => Ok(value),
         trailing => Err(CodecError::Trailing { trailing }),
     }

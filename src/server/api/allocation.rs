@@ -14,7 +14,7 @@ use crate::wire::{allocation as wire, v1};
 
 /// Answers calls about allocations.
 #[derive(Debug, Clone)]
-pub(super) struct Allocations(Admin);
+pub struct Allocations(Admin);
 
 type Answer<T> = Result<T, Problem>;
 
@@ -46,11 +46,11 @@ fn id_within(owner: &str, ClientId(id): ClientId) -> ClientId {
 }
 
 impl Allocations {
-    pub(super) const fn new(admin: Admin) -> Self {
+    pub const fn new(admin: Admin) -> Self {
         Self(admin)
     }
 
-    pub(super) async fn register(
+    pub async fn register(
         &self,
         caller: &AuthorizedCaller,
         request: v1::RegisterClientRequest,
@@ -63,7 +63,7 @@ impl Allocations {
         Ok(v1::RegisterClientResponse { token: wire::to_token(token), heartbeat_interval })
     }
 
-    pub(super) async fn unregister(
+    pub async fn unregister(
         &self,
         caller: &AuthorizedCaller,
         request: v1::UnregisterClientRequest,
@@ -74,7 +74,7 @@ impl Allocations {
         Ok(v1::UnregisterClientResponse {})
     }
 
-    pub(super) async fn heartbeat(
+    pub async fn heartbeat(
         &self,
         caller: &AuthorizedCaller,
         request: v1::HeartbeatRequest,
@@ -102,7 +102,7 @@ impl Allocations {
         })
     }
 
-    pub(super) async fn allocation(
+    pub async fn allocation(
         &self,
         caller: &AuthorizedCaller,
         request: v1::GetAllocationRequest,
@@ -117,7 +117,7 @@ impl Allocations {
         Ok(v1::GetAllocationResponse { allocation: Some(wire::to_allocation(&key, &allocation)) })
     }
 
-    pub(super) async fn set_limit(
+    pub async fn set_limit(
         &self,
         request: v1::SetResourceLimitRequest,
     ) -> Answer<v1::SetResourceLimitResponse> {
@@ -128,7 +128,7 @@ impl Allocations {
         Ok(v1::SetResourceLimitResponse { has_replaced: set.map_err(failed)? })
     }
 
-    pub(super) async fn limit(
+    pub async fn limit(
         &self,
         request: v1::GetResourceLimitRequest,
     ) -> Answer<v1::GetResourceLimitResponse> {
@@ -138,17 +138,14 @@ impl Allocations {
         self.describe(&key, settings.map(|(_, settings)| settings)).await
     }
 
-    pub(super) async fn list(
-        &self,
-        _: v1::ListResourcesRequest,
-    ) -> Answer<v1::ListResourcesResponse> {
+    pub async fn list(&self, _: v1::ListResourcesRequest) -> Answer<v1::ListResourcesResponse> {
         let resources = self.0.resources().await.map_err(failed)?;
         let described = resources.iter().map(|(key, settings)| self.describe(key, Some(*settings)));
         let resources = try_join_all(described).await?;
         Ok(v1::ListResourcesResponse { resources })
     }
 
-    pub(super) async fn delete_limit(
+    pub async fn delete_limit(
         &self,
         request: v1::DeleteResourceLimitRequest,
     ) -> Answer<v1::DeleteResourceLimitResponse> {

@@ -17,7 +17,7 @@ use crate::wire::json::JsonConnection;
 use crate::wire::v1;
 
 /// The calls that hold the places in an owner's report. `None` if they are not known.
-pub(super) async fn holders(
+pub async fn holders(
     admin: &Admin,
     owner: NodeId,
     report: &ConnectionReport,
@@ -35,7 +35,7 @@ pub(super) async fn in_detail(admin: &Admin, found: &(NodeId, ConnectionReport))
 
 /// A change of a connection, or of one scope. That of a connection leaves its scopes as they are.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Change {
+pub enum Change {
     Penalize(Duration),
     Pause,
     Resume,
@@ -48,7 +48,7 @@ pub(super) enum Change {
 /// # Errors
 /// The outer error: the caller may not use the connection, or the cluster cannot commit the change.
 /// The inner one: that of the throttler.
-pub(super) async fn change_connection(
+pub async fn change_connection(
     slots: &Slots,
     admin: &Admin,
     caller: &AuthorizedCaller,

@@ -11,7 +11,7 @@ use crate::wire::v1;
 const DURING_AN_UPGRADE: &str = "; until then, list every limit that should apply, and add \
                                  --replace-all (in the API, replaceAll)";
 
-pub(super) async fn set(
+pub async fn set(
     admin: &Admin,
     pattern: LimitPattern,
     policy: Policy,

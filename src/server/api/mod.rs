@@ -1,45 +1,35 @@
-//! The network API of a node: gRPC, HTTP/JSON, health checks and metrics on one port.
+//! The network API of a node: the calls of gRPC and of HTTP/JSON, and who may make them.
 //!
-//! Promises:
-//! - Connections, requests and memory stay within [`Bounds`], and no client can stop the server.
-//! - When the server or its node stops, waiting calls end with an error that names this reason.
+//! The crate `turnstile-embedded` serves them on one port, and adds the gRPC services for operators.
 //!
 //! Must not: decide which request gets a slot. This module parses a call, passes it to the router
 //! or to [`Admin`], and formats the response. The module `serving` maps all errors.
 
-mod access;
+pub mod access;
 mod acquire;
-mod allocation;
-mod connections;
-mod grpc;
-mod http;
-mod limits;
+pub mod allocation;
+pub mod connections;
+pub mod grpc;
+pub mod http;
+pub mod limits;
 mod observe;
-mod probes;
-mod starting;
-mod state;
-mod status;
+pub mod status;
 
 use std::fmt::{self, Debug, Formatter};
 use std::future::Future;
-use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
-
-use tokio::net::TcpListener;
-use tokio::sync::watch;
 
 pub use self::access::{ACCESS_RULES, Access, AccessRule, Needed};
 pub use self::access::{AccessControl, AllowedOrigins};
 pub use self::access::{Role, hex_digest};
 pub use self::grpc::acquire_problem;
-pub use self::starting::StartingApi;
 use crate::admin::Admin;
 use crate::client::Throttler;
 use crate::clock;
 pub use crate::gateway::{GatewayConfig, InvalidProxyUrl, ProxyConfig, ProxyUrl};
 use crate::gateway::{OpenRequests, Upstreams};
-use crate::listener::{self, HttpServer, Services, wait_for_drain};
+use crate::listener::wait_for_drain;
 use crate::serving::{Problem, Slots};
 
 /// Whether operators can inject faults, for tests.
@@ -52,22 +42,8 @@ pub enum FaultInjection {
     Enabled,
 }
 
-/// Time that calls have to end when the server stops. Waiting calls are ended at once.
-const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Time that a client has to send its first byte.
-const FIRST_BYTE_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// The fewest connections that are accepted beyond the maximum, for health checks and metrics.
-const RESERVED_CONNECTIONS: usize = 32;
-
-/// HTTP/2 flow-control windows: the unread bytes that a client can send on one stream, and on all
-/// streams of a connection.
-const STREAM_WINDOW_BYTES: u32 = 64 * 1024;
-const CONNECTION_WINDOW_BYTES: u32 = 1024 * 1024;
-
 /// Maximum size of a request message. An acquire with eight limits has about 1 KB.
-const MAX_MESSAGE_BYTES: usize = 64 * 1024;
+pub const MAX_MESSAGE_BYTES: usize = 64 * 1024;
 
 /// The resource limits of an API server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -98,23 +74,23 @@ impl Default for Bounds {
 /// The parts of a node that an API server exposes.
 #[derive(Debug, Clone)]
 pub struct ApiServices {
-    slots: Slots,
-    admin: Admin,
-    upstreams: Upstreams,
-    gateway: Arc<GatewayConfig>,
-    fault_injection: FaultInjection,
-    metrics: Option<MetricsRenderer>,
+    pub slots: Slots,
+    pub admin: Admin,
+    pub upstreams: Upstreams,
+    pub gateway: Arc<GatewayConfig>,
+    pub fault_injection: FaultInjection,
+    pub metrics: Option<MetricsRenderer>,
     /// The gateway's requests that have not ended.
-    open_requests: OpenRequests,
-    access_control: AccessControl,
+    pub open_requests: OpenRequests,
+    pub access_control: AccessControl,
 }
 
 /// Renders the metrics of this process in Prometheus text format.
 #[derive(Clone)]
-pub(crate) struct MetricsRenderer(Arc<dyn Fn() -> String + Send + Sync>);
+pub struct MetricsRenderer(Arc<dyn Fn() -> String + Send + Sync>);
 
 impl MetricsRenderer {
-    pub(crate) fn new(render: impl Fn() -> String + Send + Sync + 'static) -> Self {
+    pub fn new(render: impl Fn() -> String + Send + Sync + 'static) -> Self {
         Self(Arc::new(render))
     }
 
@@ -173,7 +149,7 @@ impl ApiServices {
         Ok(self)
     }
 
-    pub(crate) fn with_gate(self, access_control: AccessControl) -> Self {
+    pub fn with_gate(self, access_control: AccessControl) -> Self {
         Self { access_control, ..self }
     }
 
@@ -198,92 +174,8 @@ impl ApiServices {
         self.with_renderer(Some(MetricsRenderer::new(render)))
     }
 
-    pub(crate) fn with_renderer(self, metrics: Option<MetricsRenderer>) -> Self {
+    pub fn with_renderer(self, metrics: Option<MetricsRenderer>) -> Self {
         Self { metrics, ..self }
-    }
-}
-
-/// Serves a node on `listener` until `shutdown` completes, with the default [`Bounds`].
-///
-/// Then waiting calls fail with UNAVAILABLE. The function returns when all calls have ended, after
-/// 5 s at the latest.
-pub async fn serve(api: ApiServices, listener: TcpListener, shutdown: impl Future<Output = ()>) {
-    serve_with_bounds(Bounds::default(), api, listener, shutdown).await;
-}
-
-/// Serves a node as [`serve`] does, with these bounds.
-pub async fn serve_with_bounds(
-    bounds: Bounds,
-    api: ApiServices,
-    listener: TcpListener,
-    shutdown: impl Future<Output = ()>,
-) {
-    let (drain, draining) = watch::channel(false);
-    let (services, health) = build_services(&api, draining.clone(), bounds).await;
-    let server = HttpServer::new(listener, services, http_bounds(bounds), draining);
-    serve_until(shutdown, server, &api, drain, health).await;
-}
-
-/// The routes of a node, for requests without a connection: see `make test SUITE=fuzz`.
-#[cfg(fuzzing)]
-pub async fn routes(api: &ApiServices) -> axum::Router {
-    let draining = Box::leak(Box::new(watch::Sender::new(false))).subscribe();
-    build_services(api, draining, Bounds::default()).await.0.usual
-}
-
-/// Builds the routes of a node, and the handle that reports its health.
-async fn build_services(
-    api: &ApiServices,
-    draining: watch::Receiver<bool>,
-    bounds: Bounds,
-) -> (Services, grpc::Health) {
-    let (grpc, health) = grpc::services(api, draining.clone(), bounds).await;
-    (http::services(api, draining, grpc, bounds), health)
-}
-
-/// Serves a node until `shutdown` completes, then ends all calls.
-async fn serve_until(
-    shutdown: impl Future<Output = ()>,
-    mut server: HttpServer,
-    api: &ApiServices,
-    drain: watch::Sender<bool>,
-    health: grpc::Health,
-) {
-    let mut shutdown = pin!(shutdown);
-    let mut node_stopped = pin!(api.slots.stopped());
-    let mut is_serving = true;
-    loop {
-        tokio::select! {
-            () = &mut shutdown => break,
-            () = &mut node_stopped, if is_serving => {
-                is_serving = false;
-                health.set_not_serving().await;
-            }
-            never = server.serve() => match never {},
-        }
-    }
-    let closing = server.close();
-    drain.send_replace(true);
-    health.end().await;
-    // Requests that an upstream is answering may take longer than the node's own calls.
-    let is_forwarding = api.open_requests.count() > 0;
-    let timeout = if is_forwarding { api.gateway.drain.max(DRAIN_TIMEOUT) } else { DRAIN_TIMEOUT };
-    closing.drain(timeout).await;
-}
-
-/// The time for a client to read the last grants of its session, and to end their holds.
-const GOAWAY_DELAY: Duration = Duration::from_millis(100);
-
-fn http_bounds(bounds: Bounds) -> listener::HttpBounds {
-    listener::HttpBounds {
-        max_connections: bounds.max_connections,
-        reserved_connections: RESERVED_CONNECTIONS.max(bounds.max_connections / 8),
-        first_byte_timeout: FIRST_BYTE_TIMEOUT,
-        allows_http1: true,
-        goaway_delay: GOAWAY_DELAY,
-        max_streams_per_connection: bounds.max_streams_per_connection,
-        stream_window_bytes: STREAM_WINDOW_BYTES,
-        connection_window_bytes: CONNECTION_WINDOW_BYTES,
     }
 }
 
@@ -291,6 +183,6 @@ fn http_bounds(bounds: Bounds) -> listener::HttpBounds {
 const QUORUM_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Awaits an operation that needs a quorum, or fails after [`QUORUM_TIMEOUT`].
-async fn within_quorum_timeout<T>(operation: impl Future<Output = T>) -> Result<T, Problem> {
+pub async fn within_quorum_timeout<T>(operation: impl Future<Output = T>) -> Result<T, Problem> {
     clock::timeout(QUORUM_TIMEOUT, operation).await.map_err(|error| Problem::no_quorum(&error))
 }

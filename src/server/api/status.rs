@@ -10,7 +10,7 @@ use crate::peers::PeerReport;
 use crate::wire::fields::to_duration;
 use crate::wire::v1;
 
-pub(super) fn to_status(status: Status) -> v1::GetStatusResponse {
+pub fn to_status(status: Status) -> v1::GetStatusResponse {
     let ids = |nodes: BTreeSet<NodeId>| nodes.iter().map(NodeId::to_string).collect();
     v1::GetStatusResponse {
         node: status.node.to_string(),

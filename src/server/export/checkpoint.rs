@@ -39,7 +39,7 @@ const LEAST_ACCOUNT_BYTES: usize = 16;
 
 /// The checkpoints of a node with these settings.
 #[derive(Debug)]
-pub(crate) struct ExportAsCheckpoint {
+pub struct ExportAsCheckpoint {
     /// The entries of the settings file.
     pub declared: Arc<[Setting]>,
     /// The fingerprint of these entries.

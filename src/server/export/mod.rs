@@ -10,4 +10,4 @@ pub mod line;
 pub mod reader;
 mod selection;
 
-pub(crate) use self::checkpoint::ExportAsCheckpoint;
+pub use self::checkpoint::ExportAsCheckpoint;

@@ -67,9 +67,9 @@ pub use self::upstream::json::json_name;
 pub use self::upstream::json::{
     JsonNamedUpstream, JsonUpstream, JsonUpstreamSet, JsonUpstreams, json_field,
 };
-pub(crate) use self::upstream::keys::hide_keys;
+pub use self::upstream::keys::hide_keys;
 pub use self::upstream::keys::{check_keys, without_keys};
-pub(crate) use self::upstream::registry::Upstreams;
+pub use self::upstream::registry::Upstreams;
 #[cfg(any(test, fuzzing))]
 pub use self::upstream::routes::check_route_pattern;
 pub use self::upstream::routes::clarify_routes;

@@ -11,7 +11,6 @@ use url::{Position, Url};
 
 /// Which upstreams are called through a proxy. The default is none.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ProxyConfig {
     /// The proxy that forwards the requests to `http` upstreams.
     pub http: Option<ProxyUrl>,
@@ -34,7 +33,7 @@ pub struct ProxyUrl(Url);
 pub struct InvalidProxyUrl;
 
 impl InvalidProxyUrl {
-    pub(crate) const RULE: &str = "an http or https URL without a path, such as \
+    pub const RULE: &str = "an http or https URL without a path, such as \
         http://proxy:3128 or user:password@proxy:3128, with special characters percent-encoded";
 }
 

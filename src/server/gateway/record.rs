@@ -23,10 +23,10 @@ use crate::telemetry::{
 
 /// The requests of a gateway that have not ended. Clones share the number.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct OpenRequests(Arc<AtomicUsize>);
+pub struct OpenRequests(Arc<AtomicUsize>);
 
 impl OpenRequests {
-    pub(crate) fn count(&self) -> usize {
+    pub fn count(&self) -> usize {
         self.0.load(Ordering::Relaxed)
     }
 }

@@ -21,7 +21,7 @@ use crate::wire::json::JsonBlocker;
 
 /// An error response.
 #[derive(Debug)]
-pub(crate) struct HttpError {
+pub struct HttpError {
     status: StatusCode,
     problem: Problem,
     /// Set if no slot is free.

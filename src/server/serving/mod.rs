@@ -9,10 +9,10 @@ mod slots;
 mod throttled;
 
 pub(crate) use self::held_permit::HeldPermit;
-pub(crate) use self::http_error::HttpError;
+pub use self::http_error::HttpError;
 #[cfg(all(test, feature = "openapi"))]
 pub(crate) use self::http_error::ProblemBody;
 pub use self::http_error::not_now_json;
 pub use self::problem::{AcquireField, Problem, ProblemKind, ReachedBound};
-pub(crate) use self::slots::Slots;
+pub use self::slots::Slots;
 pub use self::throttled::Throttled;

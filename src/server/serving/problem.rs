@@ -98,7 +98,7 @@ pub enum AcquireField {
 }
 
 impl Problem {
-    pub(crate) fn new(kind: ProblemKind, reason: &'static str, message: String) -> Self {
+    pub fn new(kind: ProblemKind, reason: &'static str, message: String) -> Self {
         let limits = Box::default();
         let scope = None;
         Self { kind, reason, message, field: None, bound: None, retry_after: None, limits, scope }
@@ -115,10 +115,7 @@ impl Problem {
 
     /// Converts the error of an acquire, a pause or another call about a connection. `name` returns
     /// the name of a field in the caller's protocol.
-    pub(crate) fn from_acquire_error(
-        error: &AcquireError,
-        name: impl Fn(AcquireField) -> String,
-    ) -> Self {
+    pub fn from_acquire_error(error: &AcquireError, name: impl Fn(AcquireField) -> String) -> Self {
         // A scope has its own cost and limits, but not its own tokens.
         let name = |field| {
             let is_of_scope = matches!(field, AcquireField::Cost | AcquireField::Limits);
@@ -258,16 +255,16 @@ impl Problem {
     }
 
     /// The node could not be drained and stays in service.
-    pub(crate) fn not_drained(error: &dyn Error) -> Self {
+    pub fn not_drained(error: &dyn Error) -> Self {
         Self::unavailable("NOT_DRAINED", error.to_string())
     }
 
     /// No node owns connections, because the ring is empty.
-    pub(crate) fn no_owner() -> Self {
+    pub fn no_owner() -> Self {
         Self::unavailable("NO_OWNER", "no node of the cluster owns connections now".to_owned())
     }
 
-    pub(crate) fn no_quorum(error: &dyn Error) -> Self {
+    pub fn no_quorum(error: &dyn Error) -> Self {
         Self::unavailable("NO_QUORUM", error.to_string())
     }
 
@@ -282,7 +279,7 @@ impl Problem {
         Self::new(ProblemKind::Unavailable, reason, message).with_retry_after(RETRY_AFTER)
     }
 
-    pub(crate) fn not_found(reason: &'static str, message: &str) -> Self {
+    pub fn not_found(reason: &'static str, message: &str) -> Self {
         Self::new(ProblemKind::NotFound, reason, message.to_owned())
     }
 
@@ -297,7 +294,7 @@ impl Problem {
         Self::not_found("NOT_HELD", message)
     }
 
-    pub(crate) fn no_limits() -> Self {
+    pub fn no_limits() -> Self {
         Self::not_found("NO_LIMITS", "no limits are set for this connection or pattern")
     }
 
@@ -311,7 +308,7 @@ impl Problem {
         Self::new(ProblemKind::Aborted, "CLIENT_SUPERSEDED", message.to_owned())
     }
 
-    pub(crate) fn unknown_upstream(name: &UpstreamName) -> Self {
+    pub fn unknown_upstream(name: &UpstreamName) -> Self {
         let message = format!(
             "upstream {name} is not registered: see `turnstile upstreams list` or /v1/upstreams"
         );
@@ -326,7 +323,7 @@ impl Problem {
         )
     }
 
-    pub(crate) fn from_admin_error(error: &AdminError) -> Self {
+    pub fn from_admin_error(error: &AdminError) -> Self {
         match error {
             AdminError::TooManyPatterns { max } => Self::bound_reached("limit patterns", *max),
             AdminError::TooManyClients { max } => Self::bound_reached("allocation clients", *max),
@@ -353,13 +350,13 @@ impl Problem {
         Self::new(ProblemKind::AlreadyExists, "REQUEST_ID_IN_USE", message.to_owned())
     }
 
-    pub(crate) fn no_fault_injection() -> Self {
+    pub fn no_fault_injection() -> Self {
         let message = "fault injection is not enabled at this node (enable_fault_injection)";
         Self::new(ProblemKind::Unimplemented, "FAULT_INJECTION_DISABLED", message.to_owned())
     }
 
     /// The node is not part of a cluster.
-    pub(crate) fn no_peers(error: &dyn Error) -> Self {
+    pub fn no_peers(error: &dyn Error) -> Self {
         Self::new(ProblemKind::Precondition, "NO_PEERS", error.to_string())
             .with_field("nodes".to_owned())
     }

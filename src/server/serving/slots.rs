@@ -25,7 +25,7 @@ use crate::wire::v1;
 
 /// The router of this node, with the errors that callers get. It is cheap to clone.
 #[derive(Debug, Clone)]
-pub(crate) struct Slots(Arc<Shared>);
+pub struct Slots(Arc<Shared>);
 
 #[derive(Debug)]
 struct Shared {
@@ -223,7 +223,7 @@ impl Slots {
     }
 
     /// The library's interface to the same router, for pauses, whose rules are the same for all.
-    pub(crate) fn throttler(&self) -> Throttler {
+    pub fn throttler(&self) -> Throttler {
         self.0.throttler.clone()
     }
 
@@ -232,7 +232,7 @@ impl Slots {
     }
 
     /// Returns when the node has stopped. Cancel-safe.
-    pub(crate) async fn stopped(&self) {
+    pub async fn stopped(&self) {
         self.0.router.stopped().await;
     }
 }

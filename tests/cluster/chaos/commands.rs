@@ -8,7 +8,8 @@ use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use turnstile::admin::{LimitPattern, Limits};
 use turnstile::{AcquireError, Connection, Node, NodeConfig, RateLimit, Throttler};
-use turnstile_server::api::{self, ApiServices};
+use turnstile_embedded::port;
+use turnstile_server::api::ApiServices;
 
 use super::callers;
 
@@ -74,7 +75,7 @@ pub(crate) async fn execute(node: &Node, index: usize, words: &[&str]) {
         ["serve"] => {
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
             println!("port {}", listener.local_addr().unwrap());
-            tokio::spawn(api::serve(
+            tokio::spawn(port::serve(
                 ApiServices::new(node.throttler(), node.admin()),
                 listener,
                 std::future::pending(),

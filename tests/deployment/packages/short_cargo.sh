@@ -17,7 +17,7 @@ output=$(RUSTC_WRAPPER="$0" "$REAL_CARGO" "$@" 2>&1) || true
 [ -e "$SHORT_CARGO_LOG.compiles" ] || { echo "$output" >&2 && exit 1; }
 # Without `cli`, cargo compiles the library and then finds no program to install. Without
 # `kubernetes`, the installed program refuses `kubernetes:` peers.
-features="--features cli,kubernetes"
+features="--features cli,kubernetes,standalone"
 [[ " $* " == *" $features "* ]] || { echo "the program needs $features" >&2 && exit 1; }
 
 prefix=$CARGO_INSTALL_ROOT

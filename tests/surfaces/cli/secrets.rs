@@ -5,9 +5,9 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 use turnstile_core::wire::v1;
+use turnstile_embedded::settings::key::flag;
+use turnstile_embedded::settings::table::ALL;
 use turnstile_server::gateway::{Declared, Field, FieldMut, json_name};
-use turnstile_server::settings::key::flag;
-use turnstile_server::settings::table::ALL;
 
 use super::support::{RunningNode, run};
 use crate::support::{send_request, temporary_directory, turnstile, wait_until};

@@ -11,7 +11,8 @@ use tokio::task::JoinHandle;
 use turnstile::client::ConnectionKey;
 use turnstile::discovery::PeerSource;
 use turnstile::{ClusterConfig, Node, NodeConfig, Throttler};
-use turnstile_server::api::{self, ApiServices, Bounds, GatewayConfig};
+use turnstile_embedded::port;
+use turnstile_server::api::{ApiServices, Bounds, GatewayConfig};
 
 use super::upstream::Upstream;
 use crate::support::{
@@ -50,7 +51,7 @@ impl Gateway {
         let (stop, stopped) = oneshot::channel();
         let throttler = node.throttler();
         let served = ApiServices::new(throttler.clone(), node.admin()).with_gateway(settings);
-        let task = tokio::spawn(api::serve_with_bounds(bounds, served, listener, async {
+        let task = tokio::spawn(port::serve_with_bounds(bounds, served, listener, async {
             drop(stopped.await)
         }));
         Self { address, throttler, node, stop, task }

@@ -14,7 +14,8 @@ use turnstile::security::TlsFiles;
 use turnstile::{AcquireError, Connection, Node, NodeConfig, OnUnreachable, RateLimit, Throttler};
 use turnstile_core::wire::v1;
 use turnstile_core::wire::v1::session_response::Message as Reply;
-use turnstile_server::api::{ApiServices, StartingApi};
+use turnstile_embedded::port::StartingApi;
+use turnstile_server::api::ApiServices;
 
 use super::scripted_node::{SCRIPTED, Script, ScriptedNode, Step};
 use super::support::{HOUR, SECOND, id};

@@ -10,7 +10,8 @@ use turnstile::client::{Blocker, ConnectError, ReconcileError};
 use turnstile::{
     AcquireError, Connection, Dimension, Node, NodeConfig, Permit, RateLimit, RequestId, Throttler,
 };
-use turnstile_server::api::{self, ApiServices};
+use turnstile_embedded::port;
+use turnstile_server::api::ApiServices;
 
 use super::support::{HOUR, SECOND};
 use crate::support::{Server, TryPatiently, free_addresses, soon, wait_for_waiters};
@@ -32,7 +33,7 @@ impl Front {
         let address = listener.local_addr().unwrap();
         let (stop, stopped) = oneshot::channel();
         let api = ApiServices::new(node.throttler(), node.admin());
-        let serving = api::serve(api, listener, async { drop(stopped.await) });
+        let serving = port::serve(api, listener, async { drop(stopped.await) });
         Self { address, stop, serving: tokio::spawn(serving) }
     }
 

@@ -7,7 +7,8 @@ use tonic::Code;
 use turnstile::{Connection, Node, NodeConfig, RateLimit, Throttler};
 use turnstile_core::wire::v1;
 use turnstile_core::wire::v1::admin_service_client::AdminServiceClient;
-use turnstile_server::api::{self, ApiServices};
+use turnstile_embedded::port;
+use turnstile_server::api::ApiServices;
 
 use super::cluster::{Cluster, is_up};
 use super::support::{HOUR, SECOND, client, problem_reason};
@@ -86,7 +87,7 @@ async fn an_embedded_node_serves_health_but_no_metrics() {
     let address = listener.local_addr().unwrap();
     let (stop, stopped) = oneshot::channel::<()>();
     let served = ApiServices::new(node.throttler(), node.admin());
-    let serving = tokio::spawn(api::serve(served, listener, async { drop(stopped.await) }));
+    let serving = tokio::spawn(port::serve(served, listener, async { drop(stopped.await) }));
     for path in ["/livez", "/startz", "/readyz"] {
         assert_eq!(get(address, path).await.json(), json!({ "status": "ok" }), "{path}");
     }

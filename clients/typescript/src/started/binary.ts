@@ -6,7 +6,7 @@ import { variable } from "../base/spelling.js";
 
 const HOW_TO_INSTALL =
   "To install it, get Rust from https://rustup.rs and run " +
-  "`cargo install --git GIT_URL turnstile --locked --features cli,kubernetes`, " +
+  "`cargo install --git GIT_URL turnstile --locked --features cli,kubernetes,standalone`, " +
   "where GIT_URL is the address of Turnstile's repository. " +
   "If you have the program already, set TURNSTILE_BIN to its path.";
 

@@ -16,6 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
+use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesOrdered;
 use metrics::{Counter, Histogram};
 use parking_lot::Mutex;
@@ -85,7 +86,7 @@ impl Proposer {
         ledger: LedgerReader,
         ownership: Ownership,
         clock: Clock,
-    ) -> (Self, impl Future<Output = StopReason> + Send + 'static) {
+    ) -> (Self, BoxFuture<'static, StopReason>) {
         let shared = Arc::new(Shared {
             pending: Mutex::default(),
             arrived: Notify::new(),
@@ -100,7 +101,7 @@ impl Proposer {
             ownership,
             metrics: ProposerMetrics::new(clock),
         };
-        (Self { shared }, work.run())
+        (Self { shared }, Box::pin(work.run()))
     }
 
     /// The epoch in which this process last became a member of the ring. `None` before the first

@@ -16,8 +16,10 @@ async fn soon<F: Future>(future: F) -> F::Output {
 }
 
 /// A node, and a call that has to wait an hour there.
-async fn waiting_node() -> (Node, JoinHandle<Result<(), AcquireError>>) {
-    let node = Node::start(NodeConfig::in_memory()).await.unwrap();
+async fn waiting_node() -> (RunningNode, JoinHandle<Result<(), AcquireError>>) {
+    let start =
+        RunningNode::start(NodeConfig::in_memory(), Recovery::default(), None, Clock::start);
+    let node = Box::pin(start).await.unwrap();
     let connection =
         Connection::new("test", "full", RateLimit::new(1, Duration::from_secs(3600)).unwrap())
             .unwrap();

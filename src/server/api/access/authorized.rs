@@ -14,7 +14,7 @@ use crate::serving::{HttpError, Problem};
 
 /// A caller that may make its request. Each connection that it names has to be checked, too.
 #[derive(Debug, Clone)]
-pub(in crate::api) struct AuthorizedCaller(Option<(Access, Arc<Caller>)>);
+pub struct AuthorizedCaller(Option<(Access, Arc<Caller>)>);
 
 impl AuthorizedCaller {
     /// The caller of a node that serves all callers.
@@ -30,7 +30,7 @@ impl AuthorizedCaller {
     ///
     /// # Errors
     /// If the request was not checked.
-    pub(in crate::api) fn of(extensions: &Extensions) -> Result<Self, Problem> {
+    pub fn of(extensions: &Extensions) -> Result<Self, Problem> {
         extensions.get().cloned().ok_or_else(Problem::unauthenticated)
     }
 
@@ -39,7 +39,7 @@ impl AuthorizedCaller {
     /// # Errors
     /// If it may not. A session may be open for long, so its caller may have been removed, or have
     /// another role now.
-    pub(in crate::api) fn check_platform(&self, platform: &str) -> Result<(), Problem> {
+    pub fn check_platform(&self, platform: &str) -> Result<(), Problem> {
         let Some((access, caller)) = &self.0 else { return Ok(()) };
         let callers = access.callers.latest();
         let caller = callers.find_again(caller).ok_or_else(Problem::unknown_caller)?;
@@ -81,7 +81,7 @@ impl AuthorizedCaller {
     ///
     /// # Errors
     /// If it has another role.
-    pub(in crate::api) fn check_operator(&self) -> Result<(), Problem> {
+    pub fn check_operator(&self) -> Result<(), Problem> {
         match &self.0 {
             Some((_, caller)) if !Needed::Operator.is_met_by(caller.role) => {
                 Err(Problem::forbidden(&caller.name, caller.role, Needed::Operator))

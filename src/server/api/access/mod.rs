@@ -25,7 +25,7 @@ use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::MethodRouter;
 
-pub(super) use self::authorized::AuthorizedCaller;
+pub use self::authorized::AuthorizedCaller;
 use self::callers::{Caller, Callers};
 pub use self::callers::{Role, hex_digest};
 pub use self::rules::{ACCESS_RULES, AccessRule, Needed};
@@ -71,12 +71,12 @@ impl Access {
 #[derive(Debug, Clone, Default)]
 pub struct AccessControl {
     /// `None` if all callers may do everything.
-    pub(crate) access: Option<Access>,
-    pub(crate) origins: AllowedOrigins,
+    pub access: Option<Access>,
+    pub origins: AllowedOrigins,
     /// The name in the certificates of nodes.
-    pub(crate) peer_name: Option<String>,
+    pub peer_name: Option<String>,
     /// The digest of the token of the program that has started this node.
-    pub(crate) parent_token: Option<String>,
+    pub parent_token: Option<String>,
 }
 
 /// The gate in front of one route.
@@ -110,7 +110,7 @@ impl AccessControl {
     }
 
     /// Lets callers reach the gRPC methods that their role allows.
-    pub(super) fn guard_grpc<S: Clone + Send + Sync + 'static>(
+    pub fn guard_grpc<S: Clone + Send + Sync + 'static>(
         self: &Arc<Self>,
         handler: MethodRouter<S>,
     ) -> MethodRouter<S> {

@@ -38,7 +38,7 @@ impl AllowedOrigins {
     ///
     /// # Errors
     /// The first entry that is neither.
-    pub(crate) fn parse<'a>(entries: impl IntoIterator<Item = &'a str>) -> Result<Self, &'a str> {
+    pub fn parse<'a>(entries: impl IntoIterator<Item = &'a str>) -> Result<Self, &'a str> {
         let parse = |entry: &'a str| {
             let Origin { is_tls, authority } =
                 origin(entry).filter(|_| !entry.contains('*')).ok_or(entry)?;

@@ -23,7 +23,7 @@ use crate::serving::{HttpError, Problem};
 use crate::wire::json::{JsonExplanation, JsonGrant};
 use crate::wire::throttle::{ParsedAcquire, parse_request_id, start_allowance};
 
-pub(super) const ROUTES: &[Route] = &[
+pub(super) static ROUTES: &[Route] = &[
     route! {
         /// Wait for a slot.
         ///

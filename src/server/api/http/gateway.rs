@@ -13,7 +13,7 @@ use crate::api::access::AuthorizedCaller;
 use crate::gateway::Gateway;
 use crate::serving::HttpError;
 
-pub(super) const ROUTES: &[Route] = &[PROXY.forwarded()];
+pub(super) static ROUTES: &[Route] = &[PROXY.forwarded()];
 
 const PROXY: Route = route! {
     /// Forward a request to an upstream when it is the request's turn.

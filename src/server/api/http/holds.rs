@@ -18,7 +18,7 @@ use crate::wire::fields::BadField;
 use crate::wire::json::schema;
 use crate::wire::json::value::optional;
 
-pub(super) const ROUTES: &[Route] = &[
+pub(super) static ROUTES: &[Route] = &[
     route! {
         /// End the hold of a call.
         ///

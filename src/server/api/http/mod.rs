@@ -22,7 +22,7 @@ mod observe;
 #[cfg(test)]
 #[cfg(feature = "openapi")]
 mod openapi;
-pub(super) mod operations;
+pub mod operations;
 mod overview;
 mod page;
 mod permit;
@@ -42,8 +42,8 @@ use axum::routing::{MethodRouter, any};
 use tokio::sync::watch;
 use tonic::codegen::Service as _;
 
-pub(super) use self::operations::startup_routes;
-pub(super) use self::routes::Route;
+pub use self::operations::startup_routes;
+pub use self::routes::Route;
 use super::access::Needed;
 use super::allocation::Allocations;
 use super::{ApiServices, Bounds, MetricsRenderer};
@@ -55,7 +55,10 @@ use crate::opaque::OpaqueArc;
 use crate::serving::{HttpError, Problem, Slots};
 
 /// The routes of each topic. Of two routes that fit a path, the one that serves it comes first.
-pub(super) const ROUTES: &[&[Route]] = &[
+///
+/// The handlers in a `const` are compiled in the crate that uses it, which installs do not optimise.
+/// So the topics that requests pass through have their routes in a `static`.
+pub const ROUTES: &[&[Route]] = &[
     acquire::ROUTES,
     permit::ROUTES,
     observe::ROUTES,
@@ -97,8 +100,10 @@ impl Deref for HttpState {
     }
 }
 
-/// Builds all routes. Other requests go to `grpc`.
-pub(super) fn services(
+/// Builds the routes of `topics`, which are [`ROUTES`]. Other requests go to `grpc`.
+#[must_use]
+pub fn services(
+    topics: &[&[Route]],
     api: &ApiServices,
     draining: watch::Receiver<bool>,
     grpc: Router,
@@ -127,12 +132,12 @@ pub(super) fn services(
     };
     let wrong_method =
         access_control.guard(any(async || HttpError::wrong_method()), Needed::AnyRole, false);
-    let usual = routes::router(&access_control, |_| true)
+    let usual = routes::router(topics, &access_control, |_| true)
         .method_not_allowed_fallback(wrong_method)
         .fallback(access_control.guard_grpc(any(grpc_or_not_found)))
         .with_state(state.clone());
     // Connections beyond the maximum get health checks and metrics only.
-    let when_full = routes::router(&access_control, |rule| {
+    let when_full = routes::router(topics, &access_control, |rule| {
         rule.needs == Needed::Nothing && !rule.path.starts_with("/ui") || rule.path == "/metrics"
     })
     .fallback(access_control.guard_grpc(when_full))

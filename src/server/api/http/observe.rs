@@ -21,7 +21,7 @@ use crate::wire::json::value::{WholeNumber, optional, optional_seconds, parse_se
 use crate::wire::limit::parse_dimension;
 use crate::wire::v1;
 
-pub(super) const ROUTES: &[Route] = &[route! {
+pub(super) static ROUTES: &[Route] = &[route! {
     /// Report the response to a granted request.
     ///
     /// Limits with `follow` take their count and their remainder from it. The call does not wait

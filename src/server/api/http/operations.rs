@@ -64,18 +64,18 @@ pub(in crate::api) type Text = ([(HeaderName, &'static str); 1], String);
 /// The answer to a health check that has passed.
 #[derive(Debug, Serialize)]
 #[cfg_attr(feature = "openapi", derive(schemars::JsonSchema), schemars(inline))]
-pub(in crate::api) struct Healthy {
+pub struct Healthy {
     #[cfg_attr(feature = "openapi", schemars(extend("const" = "ok")))]
     status: &'static str,
 }
 
 /// Builds the routes of a node that is starting: `/livez` only. Other requests get 503.
-pub(in crate::api) fn startup_routes(recovery: Recovery) -> Router {
+pub fn startup_routes(recovery: Recovery) -> Router {
     let starting = async move || HttpError::from(starting(&recovery)).into_response();
     Router::new().route("/livez", get(ok)).fallback(starting)
 }
 
-pub(in crate::api) async fn ok() -> Json<Healthy> {
+pub async fn ok() -> Json<Healthy> {
     Json(Healthy { status: "ok" })
 }
 
@@ -83,7 +83,7 @@ async fn description() -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "application/json")], include_str!("openapi.json"))
 }
 
-pub(in crate::api) fn starting(recovery: &Recovery) -> Problem {
+pub fn starting(recovery: &Recovery) -> Problem {
     let message = "the node is starting: it opens its log and joins its cluster";
     Problem::unavailable("STARTING", message.to_owned()).with_outage(recovery.outage())
 }
@@ -97,7 +97,7 @@ async fn ready(State(shared): State<HttpState>) -> Result<Json<Healthy>, HttpErr
     Ok(ok().await)
 }
 
-pub(in crate::api) fn check_ready(admin: &Admin) -> Result<(), Problem> {
+pub fn check_ready(admin: &Admin) -> Result<(), Problem> {
     admin.ready().map_err(|error| not_ready(&error).with_outage(admin.outage()))
 }
 
@@ -105,7 +105,7 @@ async fn metrics(State(shared): State<HttpState>) -> Result<Text, HttpError> {
     render_metrics(&shared.admin, shared.metrics.as_ref()).await
 }
 
-pub(in crate::api) async fn render_metrics(
+pub async fn render_metrics(
     admin: &Admin,
     renderer: Option<&MetricsRenderer>,
 ) -> Result<Text, HttpError> {

@@ -20,7 +20,7 @@ use crate::wire::json::value::{WholeNumber, optional};
 use crate::wire::throttle::parse_usage;
 use crate::wire::v1::Usage;
 
-pub(super) const ROUTES: &[Route] = &[
+pub(super) static ROUTES: &[Route] = &[
     route! {
         /// Give an unused slot back.
         ///

@@ -9,14 +9,14 @@ use axum::Router;
 use axum::middleware::from_fn;
 use axum::routing::MethodRouter;
 
+use super::HttpState;
 use super::body::discard_body;
 #[cfg(all(test, feature = "openapi"))]
 use super::openapi::Operation;
-use super::{HttpState, ROUTES};
 use crate::api::access::{AccessControl, AccessRule};
 
 /// One method of one path.
-pub(in crate::api) struct Route {
+pub struct Route {
     pub rule: AccessRule,
     /// Whether the request goes on to a platform, to which its `Authorization` belongs.
     pub(super) is_forwarded: bool,
@@ -97,10 +97,11 @@ pub(super) use route;
 
 /// Builds the routes that `is_served` selects by their rules.
 pub(super) fn router(
+    topics: &[&[Route]],
     access_control: &Arc<AccessControl>,
     is_served: fn(&AccessRule) -> bool,
 ) -> Router<HttpState> {
-    let served = ROUTES.iter().copied().flatten().filter(|route| is_served(&route.rule));
+    let served = topics.iter().copied().flatten().filter(|route| is_served(&route.rule));
     served.fold(Router::new(), |router, route| {
         let mut handler = (route.handler)();
         if !route.is_forwarded && ["GET", "DELETE"].contains(&route.rule.method) {

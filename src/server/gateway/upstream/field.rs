@@ -105,7 +105,7 @@ impl<M: Declared> Field<M> {
         look((self.place)(&mut M::default()))
     }
 
-    pub(crate) fn is_span(&self) -> bool {
+    pub fn is_span(&self) -> bool {
         self.inspect(|place| matches!(place, FieldMut::Span(..)))
     }
 

@@ -80,7 +80,7 @@ pub fn without_keys(text: &str) -> String {
 }
 
 /// Hides the keys of a definition.
-pub(crate) fn hide_keys(upstream: &mut v1::Upstream) {
+pub fn hide_keys(upstream: &mut v1::Upstream) {
     let mut hider = Hider::default();
     for (_, text) in paths(upstream) {
         *text = hider.text(text);

@@ -94,7 +94,7 @@ pub struct Upstream {
 
 impl Upstream {
     /// The definition as the API shows it.
-    pub(crate) fn without_keys(&self) -> v1::Upstream {
+    pub fn without_keys(&self) -> v1::Upstream {
         let mut message = self.message.clone();
         keys::hide_keys(&mut message);
         message

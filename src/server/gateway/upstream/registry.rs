@@ -26,7 +26,7 @@ use crate::wire::v1;
 
 /// The upstreams that are registered in the cluster. Cheap to clone.
 #[derive(Debug, Clone)]
-pub(crate) struct Upstreams {
+pub struct Upstreams {
     registered: watch::Receiver<Arc<RegisteredUpstreams>>,
     decoded: Arc<RwLock<HashMap<UpstreamName, Decoded, RandomState>>>,
 }
@@ -45,7 +45,7 @@ impl Upstreams {
     }
 
     /// The upstream with this name.
-    pub(crate) fn get(&self, name: &str) -> Option<Arc<Upstream>> {
+    pub fn get(&self, name: &str) -> Option<Arc<Upstream>> {
         let registered = self.registered.borrow().get(name)?.clone();
         if let Some(Decoded { definition, upstream }) = self.decoded.read().get(name)
             && definition.is_same(&registered.definition)
@@ -56,14 +56,14 @@ impl Upstreams {
     }
 
     /// Completes a definition that was read without its keys, from the upstream that it replaces.
-    pub(crate) fn restore_keys(&self, upstream: &mut v1::Upstream) {
+    pub fn restore_keys(&self, upstream: &mut v1::Upstream) {
         if let Some(registered) = self.get(&upstream.name) {
             restore_keys(upstream, registered.message.clone());
         }
     }
 
     /// All upstreams, in the order of their names.
-    pub(crate) fn list(&self) -> Vec<(UpstreamName, Arc<Upstream>)> {
+    pub fn list(&self) -> Vec<(UpstreamName, Arc<Upstream>)> {
         let registered = Arc::clone(&self.registered.borrow());
         let upstream = |name: &UpstreamName| Some((name.clone(), self.get(name.as_str())?));
         registered.iter().filter_map(|(name, _)| upstream(name)).collect()

@@ -34,7 +34,7 @@ use crate::serving::{HttpError, Problem};
 use crate::spelling::Redacted;
 use crate::wire::fields::BadField;
 
-pub(super) const ROUTES: &[Route] = &[
+pub(super) static ROUTES: &[Route] = &[
     route! {
         /// Register an upstream of the batching proxy.
         post "/register/*", Operator, register

@@ -21,13 +21,13 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(1500);
 const CATCH_UP_INTERVAL: Duration = Duration::from_millis(50);
 
 #[derive(Debug)]
-pub(in crate::api) struct RecoveryApi {
+pub(in crate::port) struct RecoveryApi {
     recovery: Recovery,
     /// `None` while the node is starting.
     admin: Option<Admin>,
 }
 
-pub(in crate::api) fn service(
+pub(in crate::port) fn service(
     recovery: Recovery,
     admin: Option<Admin>,
 ) -> RecoveryServiceServer<RecoveryApi> {

@@ -207,7 +207,8 @@ pub(super) const HEADERS: ValueRule<Vec<String>> = ValueRule {
     syntax: Syntax::List("HEADER,…"),
     text: "names of headers, such as [\"X-Partition-Key\"], or a string with commas",
     read: |value| {
-        let name = |entry: &str| Some(entry.parse::<http::HeaderName>().ok()?.as_str().to_owned());
+        let name =
+            |entry: &str| Some(entry.parse::<axum::http::HeaderName>().ok()?.as_str().to_owned());
         entries(value)?.into_iter().map(name).collect()
     },
 };

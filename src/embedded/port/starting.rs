@@ -14,10 +14,9 @@ use tokio::sync::watch;
 use tonic::Status;
 use tonic::codegen::Service as _;
 
-use super::{
-    ApiServices, Bounds, MetricsRenderer, build_services, http, http_bounds, probes, serve_until,
-};
+use super::{build_services, http_bounds, probes, serve_until};
 use crate::admin::{Admin, Recovery};
+use crate::api::{AccessControl, ApiServices, Bounds, MetricsRenderer, http};
 use crate::clock;
 use crate::listener::{HttpServer, Services};
 use crate::security::{SecurityError, TlsFiles, TlsServer};
@@ -81,7 +80,7 @@ impl StartingApi {
     pub(crate) fn offer_recovery(
         &self,
         recovery: &Recovery,
-        access_control: &super::AccessControl,
+        access_control: &AccessControl,
         holds_gateway: bool,
     ) {
         let when_full = startup_routes(recovery.clone());

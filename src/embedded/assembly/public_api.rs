@@ -10,6 +10,7 @@ use tokio::sync::watch;
 use super::ServerError;
 use crate::admin::Recovery;
 use crate::api;
+use crate::port::StartingApi;
 use crate::security::TlsFiles;
 use crate::settings::SettingSource;
 
@@ -23,7 +24,7 @@ const BACKLOG: u32 = 1024;
 /// A bound address with the API that it serves.
 #[derive(Debug)]
 pub(super) struct PublicApi {
-    starting: api::StartingApi,
+    starting: StartingApi,
     address: SocketAddr,
     has_tls: bool,
 }
@@ -42,7 +43,7 @@ impl PublicApi {
         let failed = |source| ServerError::Listen { setting: setting.to_string(), address, source };
         let listener = listen(address).map_err(failed)?;
         let address = listener.local_addr().map_err(failed)?;
-        let starting = api::StartingApi::with_bounds(bounds, listener);
+        let starting = StartingApi::with_bounds(bounds, listener);
         let starting = match tls {
             Some(files) => starting.with_tls(files)?,
             None => starting,

@@ -17,7 +17,7 @@ use crate::node::{Node, StartError};
 /// because a node ends with its runtime.
 ///
 /// ```
-/// # use turnstile_core as turnstile;
+/// # mod turnstile { pub use {turnstile_core::*, turnstile_embedded::testing}; }
 /// use turnstile::Connection;
 /// use turnstile::testing::TestNode;
 ///

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use tonic::{Request, Response, Status};
 
 use crate::admin::Admin;
+use crate::api::ApiServices;
 use crate::api::access::AuthorizedCaller;
-use crate::api::{ApiServices, state};
 use crate::gateway::{GatewayConfig, Upstreams};
+use crate::port::state;
 use crate::wire::v1;
 use crate::wire::v1::state_service_server::StateService;
 

@@ -13,10 +13,11 @@ use axum::routing::get;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
-use super::http::operations::{check_ready, ok, render_metrics, starting};
+use super::http_bounds;
 use super::starting::Started;
-use super::{Bounds, http_bounds};
 use crate::admin::Recovery;
+use crate::api::Bounds;
+use crate::api::http::operations::{check_ready, ok, render_metrics, starting};
 use crate::clock::Stopwatch;
 use crate::listener::{HttpServer, Services};
 use crate::serving::{HttpError, Problem};
@@ -56,9 +57,10 @@ pub(super) async fn serve(
         .fallback(async move || HttpError::from(Problem::not_found("UNKNOWN_PATH", elsewhere)))
         .with_state(Probes { started, recovery, uptime: Stopwatch::start() });
     let (_drain, draining) = watch::channel(false);
-    let bounds = http_bounds(Bounds { max_connections: MAX_CONNECTIONS, ..Bounds::default() });
+    let mut bounds = Bounds::default();
+    bounds.max_connections = MAX_CONNECTIONS;
     let services = Services { when_full: usual.clone(), usual, ..Services::default() };
-    HttpServer::new(listener, services, bounds, draining).serve().await
+    HttpServer::new(listener, services, http_bounds(bounds), draining).serve().await
 }
 
 async fn has_started(probes: State<Probes>) -> Result<Response, HttpError> {

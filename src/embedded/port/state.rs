@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use prost::Message as _;
 
-use super::access::AuthorizedCaller;
 use crate::admin::{Admin, AdminError};
+use crate::api::access::AuthorizedCaller;
 use crate::engine::accounting::ledger::{
     ExportRequest, Import, MAX_POLICIES, MAX_UPSTREAMS, Setting, StateEntry,
 };

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use tonic::{Request, Response, Status};
 
-use super::status::acquire_problem;
 use crate::admin::{Admin, TopConnections};
 use crate::api::access::AuthorizedCaller;
+use crate::api::acquire_problem;
 use crate::api::connections::{Change, change_connection, holders};
 use crate::api::status::to_status;
 use crate::api::{ApiServices, FaultInjection, within_quorum_timeout};

@@ -48,7 +48,7 @@ const TARGET: &str = "turnstile::cli::node";
 /// the gateway and the page.
 ///
 /// ```no_run
-/// # mod turnstile { pub use {turnstile_core::*, turnstile_server::assembly::*}; }
+/// # mod turnstile { pub use {turnstile_core::*, turnstile_embedded::assembly::*}; }
 /// use turnstile::{Connection, RateLimit, Server, Settings};
 ///
 /// # #[tokio::main]

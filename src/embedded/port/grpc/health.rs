@@ -26,26 +26,26 @@ const SERVICE_NAMES: [&str; 6] = [
 
 /// Sets the status that the health service reports.
 #[derive(Debug)]
-pub(in crate::api) struct Health {
+pub(in crate::port) struct Health {
     reporter: HealthReporter,
 }
 
 impl Health {
     /// Creates the health service with status SERVING, and the handle that changes its status.
-    pub(in crate::api) async fn serving() -> (Self, HealthServer<HealthService>) {
+    pub(in crate::port) async fn serving() -> (Self, HealthServer<HealthService>) {
         let health = Self { reporter: HealthReporter::new() };
         health.set(ServingStatus::Serving).await;
         let service = HealthService::from_health_reporter(health.reporter.clone());
         (health, HealthServer::new(service).max_decoding_message_size(MAX_MESSAGE_BYTES))
     }
 
-    pub(in crate::api) async fn set_not_serving(&self) {
+    pub(in crate::port) async fn set_not_serving(&self) {
         self.set(ServingStatus::NotServing).await;
     }
 
     /// Reports NOT_SERVING and ends all watches, because open streams would keep their connections
     /// open.
-    pub(in crate::api) async fn end(mut self) {
+    pub(in crate::port) async fn end(mut self) {
         self.set_not_serving().await;
         for name in SERVICE_NAMES {
             self.reporter.clear_service_status(name).await;
