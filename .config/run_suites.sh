@@ -105,7 +105,6 @@ for name in SEED MINUTES RUNS; do
     [[ ${!name:-0} =~ ^(0|[1-9][0-9]*)$ ]] || refuse "$name is '${!name}': must be a whole number"
 done
 if is_long; then
-    # One build serves all suites.
     export TURNSTILE_TEST_LONG=1 TURNSTILE_TEST_STRICT=1 WITH_KUBERNETES=1
     SEED=${SEED:-$((RANDOM * 32768 + RANDOM + 1))}
     suites=${*:-$LONG_SUITES}

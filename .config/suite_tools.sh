@@ -14,6 +14,9 @@ export TEMPORAL_CLI=${TEMPORAL_CLI:-$TOOLS/temporal/bin/temporal}
 export RABBITMQ_BIN=$TOOLS/rabbitmq/bin
 # How often a trial with a measured time is repeated.
 [ -z "${RUNS:-}" ] || export TURNSTILE_TEST_RUNS=$RUNS
+# The long suites run many nodes at a time, so they share an optimised binary.
+readonly OPTIMISED_BINARY=$ROOT/target/release/turnstile
+[ "$LONG" != 1 ] || export TURNSTILE_BIN=${TURNSTILE_BIN:-$OPTIMISED_BINARY}
 [[ ${TURNSTILE_BIN:-/} = /* ]] || TURNSTILE_BIN=$ROOT/$TURNSTILE_BIN
 readonly BINARY=${TURNSTILE_BIN:-$ROOT/target/debug/turnstile}
 
@@ -34,6 +37,8 @@ need_examples() { # EXAMPLE…
 need_binary() {
     if [ -z "${TURNSTILE_BIN:-}" ]; then
         [ -n "${IS_BUILT:-}" ] || "$CARGO" binary
+    elif [ "$BINARY" = "$OPTIMISED_BINARY" ]; then
+        need target/release/turnstile
     elif [ ! -x "$BINARY" ]; then
         echo "make: TURNSTILE_BIN is $BINARY, which is not a program" >&2
         return 1

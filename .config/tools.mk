@@ -48,6 +48,12 @@ $(NOTICES_TOOL):
 target/dist/THIRD-PARTY-NOTICES.txt: $(NOTICES_TOOL)
 	PATH="$(abspath $(<D)):$$PATH" deploy/packages/notices.py $@
 
+# The binary of the long suites: optimised as for installing, and linked as that of a release.
+.PHONY: target/release/turnstile
+target/release/turnstile:
+	deploy/packages/announce.sh image
+	PROFILE=release deploy/packages/compile.sh
+
 # The tuned binary of a release.
 target/dist/turnstile: Cargo.toml Cargo.lock $(addprefix deploy/packages/,program.sh training.sh compile.sh static_glibc.c) $(shell find src -type f)
 	deploy/packages/program.sh

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034
 # The measurements of docs/performance.md, for `make bench`. They need an idle machine.
 
-SHORT_PARTS="peers scale utilisation margins workers failover kubernetes memory backlogs"
+SHORT_PARTS="peers scale utilisation margins workers sdks failover kubernetes memory backlogs"
 
 export TURNSTILE_TEST_LONG=1
 # The tuned binary of a release, unless TURNSTILE_BIN names another one.
@@ -48,6 +48,13 @@ part_margins() {
 part_workers() {
     need_examples late_worker
     pytest_in tests/platforms/direct -m timed test_{late_workers,order}.py
+}
+
+# How much of the vendors' real limits their SDKs use through the gateway.
+part_sdks() {
+    need_binary
+    need sdks
+    pytest_in tests/platforms/sdks
 }
 
 # Kills owners RUNS times. Then enforces the bounds on time that the tests of clusters only print.

@@ -8,6 +8,7 @@ BUDGET=26
 prepare() {
     need_rust_tests
     if is_long; then
+        need_binary
         need schemathesis
         "$CARGO" build --examples
     fi

@@ -19,9 +19,10 @@ part_direct() {
     fi
 }
 
+# With the vendors' real windows, these take half an hour, and belong to `make bench`.
 part_sdks() {
     if is_long; then
-        pytest_in tests/platforms/sdks
+        TURNSTILE_TEST_LONG='' pytest_in tests/platforms/sdks -n 2 --dist loadfile
     else
         pytest_in tests/platforms/sdks -n 2 --dist loadfile \
             test_{openai,javascript,cookies,secrets}.py \
@@ -41,5 +42,5 @@ part_memory() {
 }
 
 round() {
-    pytest_in tests/platforms/sdks --draw 2 test_{backlog,following,scopes}.py
+    TURNSTILE_TEST_LONG='' pytest_in tests/platforms/sdks --draw 2 test_{backlog,following,scopes}.py
 }

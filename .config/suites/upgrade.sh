@@ -9,6 +9,7 @@ prepare() {
     need_rust_tests
     need python typescript frameworks temporal
     if is_long; then
+        need_binary
         tests/compatibility/upgrade/release.sh program \
             "$(sed -n 's/^PREVIOUS = .*"\(.*\)".*/\1/p' tests/compatibility/upgrade/releases.py)"
     fi

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the long test of the differential programs on other versions of the frameworks.
+# Runs the differential programs on other versions of the frameworks.
 #
 # usage: versions.sh oldest|newest ...
 set -euo pipefail
@@ -47,5 +47,5 @@ for versions in "$@"; do
         npm ls --depth=0 | grep -E 'temporalio/worker|bullmq|axios'
     )
 
-    TURNSTILE_TEST_LONG=1 tests/clients/same_result/run.sh "$folder/python" "$folder/typescript"
+    tests/clients/same_result/run.sh "$folder/python" "$folder/typescript"
 done

@@ -40,12 +40,11 @@ def builds(tmp_path_factory: pytest.TempPathFactory) -> Builds:
 
 
 @pytest.fixture(scope="session")
-def release_program(builds: Builds) -> Path:
-    """The program under test if it is linked as that of a release, or else one that is."""
-    if sys.platform != "linux" or "libc.so" not in subprocess.getoutput(f"ldd '{BINARY}'"):
-        return Path(BINARY)
-    run([ROOT / "deploy/packages/compile.sh"], ROOT, os.environ | builds.variables)
-    return builds.folder / "dist/turnstile"
+def release_program() -> Path:
+    """The binary under test, which must be linked as that of a release."""
+    is_dynamic = sys.platform == "linux" and "libc.so" in subprocess.getoutput(f"ldd '{BINARY}'")
+    assert not is_dynamic, f"{BINARY} must be static: leave out TURNSTILE_BIN, or use `make dist`"
+    return Path(BINARY)
 
 
 @pytest.fixture(scope="session")
@@ -66,7 +65,9 @@ def notices(shared_folder: Path) -> Path:
         if os.environ.get("PLACEHOLDER_NOTICES"):
             path.write_text("The notices.\n")
         else:
-            run(["make", "notices", f"NOTICES={path}"], ROOT, os.environ)
+            target = "target/dist/THIRD-PARTY-NOTICES.txt"
+            run(["make", "--file", ".config/tools.mk", target], ROOT, os.environ)
+            shutil.copy(ROOT / target, path)
     return path
 
 
