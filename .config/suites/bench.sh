@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034
 # The measurements of docs/performance.md, for `make bench`. They need an idle machine.
 
-SHORT_PARTS="peers scale utilisation margins workers sdks failover kubernetes memory backlogs"
+SHORT_PARTS="peers scale utilisation margins workers sdks failover kubernetes memory jobs backlogs"
 
 export TURNSTILE_TEST_LONG=1
 # The tuned binary of a release, unless TURNSTILE_BIN names another one.
@@ -75,6 +75,16 @@ part_kubernetes() {
 # What fits into nodes of each size. Needs root, for cgroups.
 part_memory() {
     pytest_in tests/platforms/direct -m long -o faulthandler_timeout=1800 test_memory.py
+}
+
+# The order of 2,000 deferred jobs, and the waits of other work behind them.
+part_jobs() {
+    need_binary
+    need temporal typescript-tests
+    pytest_in tests/clients/jobs -m timed
+    pytest_in clients/python tests/test_{celery,temporal}_backlog.py
+    cd clients/typescript || return
+    node_tests build/test/bullmq_backlog.test.js
 }
 
 # benches/backlogs/README.md describes the variables.

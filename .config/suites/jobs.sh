@@ -13,7 +13,7 @@ prepare() {
 
 part_programs() {
     if is_long; then
-        pytest_in tests/clients/jobs -n 4 --ignore test_generated.py
+        pytest_in tests/clients/jobs -n 6 --ignore test_generated.py
     else
         pytest_in tests/clients/jobs -n 4
     fi
@@ -32,14 +32,22 @@ part_example() {
     TURNSTILE_BIN=$BINARY node examples/connectors-worker/build/scenario/main.js short
 }
 
+# The large sizes of the clients' backlogs belong to `make bench`.
 part_python() {
-    pytest_in clients/python
-    pytest_in clients/python -n 2 tests/same_result
+    local backlogs=(tests/test_{celery,temporal}_backlog.py)
+    pytest_in clients/python -n 2 --dist loadfile "${backlogs[@]/#/--ignore=}"
+    TURNSTILE_TEST_LONG='' pytest_in clients/python -n 2 "${backlogs[@]}"
+    pytest_in clients/python -n 3 tests/same_result
 }
 
 part_typescript() {
+    local backlog=build/test/bullmq_backlog.test.js files=() file
     cd clients/typescript || return
-    node_tests build/test/*.test.js build/test/same_result/*.test.js
+    for file in build/test/{,same_result/}*.test.js; do
+        [ "$file" = $backlog ] || files+=("$file")
+    done
+    node_tests "${files[@]}"
+    TURNSTILE_TEST_LONG='' node_tests $backlog
 }
 
 round() {

@@ -74,7 +74,7 @@ def test_a_backlog_under_an_ample_limit_has_all_slots(start):
     assert service.most_at_work() == 4
 
 
-@long
+@pytest.mark.timed
 @pytest.mark.parametrize("calls", [1, 4])
 def test_other_work_goes_on_behind_2000_jobs(start, system, calls):
     service = start(slots=25, heartbeat_timeout=10)

@@ -18,7 +18,7 @@ from contextlib import ExitStack, closing, suppress
 from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 
-from harness import BINARY, NodeProcess
+from harness import BINARY, NodeProcess, wait_until
 
 from api import ApiError
 from listeners import silent
@@ -196,7 +196,14 @@ class RunningPod(NodeCalls):
         with suppress(ApiError):
             self._namespace.delete("pods", self.name, gracePeriodSeconds=0)
         self.has_ended = True
-        self._resources.enter_context(silent((self.ip, self._namespace.peer_port)))
+        # An embedded node frees its port a moment after its worker has ended.
+        wait_until(self._fall_silent, what="the port for peers")
+
+    def _fall_silent(self):
+        with suppress(OSError):
+            self._resources.enter_context(silent((self.ip, self._namespace.peer_port)))
+            return True
+        return False
 
     def _report(self, *, is_last=False):
         has_run = self.started_at is not None
