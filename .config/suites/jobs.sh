@@ -35,9 +35,9 @@ part_example() {
 # The large sizes of the clients' backlogs belong to `make bench`.
 part_python() {
     local backlogs=(tests/test_{celery,temporal}_backlog.py)
-    pytest_in clients/python -n 2 --dist loadfile "${backlogs[@]/#/--ignore=}"
-    TURNSTILE_TEST_LONG='' pytest_in clients/python -n 2 "${backlogs[@]}"
-    pytest_in clients/python -n 3 tests/same_result
+    pytest_in clients/python "${backlogs[@]/#/--ignore=}"
+    TURNSTILE_TEST_LONG='' pytest_in clients/python "${backlogs[@]}"
+    pytest_in clients/python -n 2 tests/same_result
 }
 
 part_typescript() {

@@ -5,9 +5,9 @@ set -euo pipefail
 # In minutes: the work that all cores share, and the crates that wait for each other.
 case $1 in
 debug) shared=4 serial=2 ;;
-install) shared=22 serial=2 ;;
-image) shared=26 serial=2 ;;
-dist) shared=28 serial=14 ;;
+install) shared=17 serial=2 ;;
+image) shared=20 serial=2 ;;
+dist) shared=26 serial=9 ;;
 esac
 cores=$(getconf _NPROCESSORS_ONLN)
 echo "Compiling Turnstile. The first time, this takes about $((serial + shared / cores)) minutes" \

@@ -1,5 +1,7 @@
 //! More calls than a session may have open.
 
+use std::time::Duration;
+
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt as _, StreamExt as _};
 use turnstile::client::Bound;
@@ -65,7 +67,9 @@ async fn parked_calls_outlast_a_failover_and_follow_in_order_while_all_permits_a
     let second = Front::of(&node).await;
     let nodes = [first.address, second.address].map(|address| address.to_string());
     let throttler = Throttler::connect(nodes).in_order().lazy().unwrap();
-    let api = per_hour("list", 1_000_000);
+    // A grant that came too late would be replaced by a later one.
+    let limit = RateLimit::new(1_000_000, HOUR).unwrap().with_delivery_bound(Duration::ZERO);
+    let api = Connection::new("test", "list", limit.unwrap()).unwrap();
     local.pause(&api).await.unwrap();
     let list = start(&throttler, std::iter::repeat_n(&api, BEYOND_SESSION));
     eventually("calls wait at the node", async || local.report().await.waiters > 0).await;
@@ -74,7 +78,7 @@ async fn parked_calls_outlast_a_failover_and_follow_in_order_while_all_permits_a
     let mut permits: Vec<_> = soon(list.collect()).await;
     permits.sort_by_key(|(number, _)| *number);
     // The session had sent the first 9,000 calls.
-    assert!(permits[9000..].is_sorted_by_key(|(_, permit)| permit.arrival()));
+    assert!(permits[9000..].is_sorted_by_key(|(_, permit)| permit.grant_number()));
     drop(permits);
     second.stop().await;
     node.shutdown().await;
