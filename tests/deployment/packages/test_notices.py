@@ -63,7 +63,8 @@ def test_the_clients_contain_only_their_own_modules(packages: Path) -> None:
 
 
 def test_each_linked_crate_has_a_licence_text(components: dict[str, str]) -> None:
-    command = ["cargo", "tree", "--locked", "--features=cli,kubernetes,standalone,jemalloc", "--prefix=none"]
+    features = "--features=cli,kubernetes,standalone,jemalloc"
+    command = ["cargo", "tree", "--locked", features, "--prefix=none"]
     tree = run([*command, "--edges=normal,no-proc-macro"], ROOT)
     crates = set(re.findall(r"(?m)^(?!turnstile)(\S+) v(\S+)", tree))
     assert len(crates) > 200

@@ -63,7 +63,8 @@ def find_binary(name: str | None = None) -> str:
     if found is None:
         raise FileNotFoundError(
             f"{name} is not a program on the PATH. To install it, get Rust from https://rustup.rs "
-            "and run `cargo install --git GIT_URL turnstile --locked --features cli,kubernetes,standalone`, "
+            "and run `cargo install --git GIT_URL turnstile --locked "
+            "--features cli,kubernetes,standalone`, "
             "where GIT_URL is the address of Turnstile's repository. If you have the program "
             "already, set TURNSTILE_BIN to its path."
         )
