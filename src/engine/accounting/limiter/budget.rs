@@ -116,7 +116,15 @@ impl Budget {
 
     /// Whether the last reading of a window has shown calls of other programs.
     pub(crate) const fn is_shared(&self) -> bool {
-        matches!(self.capacity, Capacity::Window { others: 1.., .. })
+        self.others() > 0
+    }
+
+    /// The units that other programs have spent of a window. Zero for a bucket.
+    pub(crate) const fn others(&self) -> u32 {
+        match self.capacity {
+            Capacity::Window { others, .. } => others,
+            Capacity::Bucket { .. } => 0,
+        }
     }
 
     /// The units of our own calls that the platform's window counts. `None` for a bucket.

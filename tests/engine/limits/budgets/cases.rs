@@ -346,6 +346,21 @@ pub(super) fn a_remainder_that_lags_admits_no_call_beyond_the_size() {
 }
 
 #[test]
+fn calls_that_are_open_together_do_not_hide_what_others_have_spent() {
+    // Others have spent 10 of 40. The call that is answered is the first to reach the platform.
+    for (in_turn, answered) in [(28, 29), (1, 1), (1, 29)] {
+        let mut callers = Callers::new("10/1h:follow:leave=0%");
+        for number in 0..in_turn {
+            callers.ask(1);
+            callers.answer(number as usize, until(left(29 - number, 40), HOUR));
+        }
+        assert_eq!(callers.ask(40), 30);
+        let reading = until(left(29 - in_turn, 40), HOUR);
+        assert_eq!(callers.answer(answered, reading), 30, "call {answered} after {in_turn}");
+    }
+}
+
+#[test]
 fn the_platform_s_reset_opens_a_full_window_also_for_a_new_owner() {
     let mut callers = Callers::new("10/1h:follow");
     callers.ask(10);

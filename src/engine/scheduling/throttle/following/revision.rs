@@ -126,10 +126,18 @@ impl Revision<'_> {
         if is_new_period { counted.min(since_reading.max(0)) } else { counted }
     }
 
-    /// What other programs have spent. Zero if reordered calls of our own could explain it.
+    /// What other programs have spent. The previous figure stays as far as reordered calls of our
+    /// own could explain the difference.
     fn others(&self) -> u32 {
-        let others = self.reading.used() - self.counted();
-        if others > self.call.overtaking { others.try_into().unwrap_or(u32::MAX) } else { 0 }
+        let shown = self.reading.used() - self.counted();
+        let previous = self.previous_of_same_size().map_or(0, Budget::others);
+        let kept = i64::from(previous).min(shown + self.call.overtaken);
+        let certain = if shown > self.call.overtaking { shown } else { 0 };
+        kept.max(certain).try_into().unwrap_or(u32::MAX)
+    }
+
+    fn previous_of_same_size(&self) -> Option<&Budget> {
+        self.previous().filter(|previous| previous.size == self.reading.limit)
     }
 
     /// The current remainder, if the budget has gained `refill` since the grant.
@@ -140,7 +148,7 @@ impl Revision<'_> {
         let high = (i64::from(self.reading.remaining) + refill).min(size);
         let high = high.saturating_sub(later).min(size);
         let by_count = size - self.call.used - self.call.later;
-        let alike = self.previous().filter(|previous| previous.size == self.reading.limit);
+        let alike = self.previous_of_same_size();
         let expected = alike.map_or(by_count, |previous| previous.capacity(self.now));
         if expected <= high + self.call.overtaking {
             return expected.max(high.saturating_sub(unless_planted(self.uncertain())));
