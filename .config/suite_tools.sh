@@ -18,7 +18,7 @@ export RABBITMQ_BIN=$TOOLS/rabbitmq/bin
 readonly OPTIMISED_BINARY=$ROOT/target/release/turnstile
 [ "$LONG" != 1 ] || export TURNSTILE_BIN=${TURNSTILE_BIN:-$OPTIMISED_BINARY}
 [[ ${TURNSTILE_BIN:-/} = /* ]] || TURNSTILE_BIN=$ROOT/$TURNSTILE_BIN
-readonly BINARY=${TURNSTILE_BIN:-$ROOT/target/debug/turnstile}
+BINARY=${TURNSTILE_BIN:-$ROOT/target/debug/turnstile}
 
 is_long() {
     [ "$LONG" = 1 ]

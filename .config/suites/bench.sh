@@ -5,7 +5,7 @@ SHORT_PARTS="peers scale utilisation margins workers sdks failover kubernetes me
 
 export TURNSTILE_TEST_LONG=1
 # The tuned binary of a release, unless TURNSTILE_BIN names another one.
-readonly MEASURED=${TURNSTILE_BIN:-$ROOT/target/dist/turnstile}
+BINARY=${TURNSTILE_BIN:-$ROOT/target/dist/turnstile}
 
 prepare() {
     [ -n "${TURNSTILE_BIN:-}" ] || need target/dist/turnstile
@@ -21,16 +21,20 @@ part_peers() {
     [ -e benches/peers/Cargo.lock ] || cp Cargo.lock benches/peers
     cargo build --release --manifest-path benches/peers/Cargo.toml --target-dir "$build"
     env PATH="$build/python/bin:$build/throttlecrab/bin:$PATH:/usr/sbin" ROUNDS="${ROUNDS:-5}" \
-        SECONDS="${DURATION:-3}" "$build/release/turnstile-bench-peers" "$MEASURED" target/peers.svg
+        SECONDS="${DURATION:-3}" "$build/release/turnstile-bench-peers" "$BINARY" target/peers.svg
+}
+
+cargo_bench() { # NAME ARGUMENT…
+    TURNSTILE_BIN=$BINARY "$CARGO" bench --profile dist --features benchmarks,jemalloc --bench "$@"
 }
 
 # ONLY names one load, such as keys.
 part_scale() {
-    TURNSTILE_BIN=$MEASURED "$CARGO" bench --profile dist --features benchmarks,jemalloc --bench scale -- ${ONLY:+"$ONLY"}
+    cargo_bench scale -- ${ONLY:+"$ONLY"}
 }
 
 part_utilisation() {
-    TURNSTILE_BIN=$MEASURED "$CARGO" bench --profile dist --features benchmarks,jemalloc --bench utilisation
+    cargo_bench utilisation
 }
 
 # What guards cover, and what they and headroom cost.
@@ -38,7 +42,7 @@ part_margins() {
     need sdks
     optimised test --quiet --test engine -- --nocapture --test-threads 1 \
         sim::backlog:: sim::workers::slow_answers equal_guards_cost
-    TURNSTILE_BIN=$MEASURED node tests/platforms/sdks/js/octokit_margins.js
+    TURNSTILE_BIN=$BINARY node tests/platforms/sdks/js/octokit_margins.js
     "$CARGO" test --quiet --test surfaces -- --ignored --nocapture --test-threads 3 \
         node::margins:: node::delays::
     pytest_in tests/platforms/direct -m timed test_urgent_waits.py
@@ -52,7 +56,6 @@ part_workers() {
 
 # How much of the vendors' real limits their SDKs use through the gateway.
 part_sdks() {
-    need_binary
     need sdks
     pytest_in tests/platforms/sdks
 }
@@ -67,7 +70,6 @@ part_failover() {
 # The times without a grant in deploys and faults, against their targets.
 part_kubernetes() {
     need kubernetes
-    WITH_KUBERNETES=1 need_binary
     PATH=$TOOLS/kubernetes/bin:$PATH TURNSTILE_TEST_TIMED=1 \
         pytest_in tests/deployment/kubernetes
 }
@@ -79,7 +81,6 @@ part_memory() {
 
 # The order of 2,000 deferred jobs, and the waits of other work behind them.
 part_jobs() {
-    need_binary
     need temporal typescript-tests
     pytest_in tests/clients/jobs -m timed
     pytest_in clients/python tests/test_{celery,temporal}_backlog.py
@@ -90,7 +91,7 @@ part_jobs() {
 # benches/backlogs/README.md describes the variables.
 part_backlogs() {
     need temporal
-    TURNSTILE_BIN=$MEASURED PYTHONPATH=tests/support/python:clients/python \
+    TURNSTILE_BIN=$BINARY PYTHONPATH=tests/support/python:clients/python \
         "$PYTHON_TOOLS/python" benches/backlogs/main.py ${ONLY:+--only "$ONLY"} \
         ${MODES:+--modes "$MODES"} ${JOBS:+--jobs "$JOBS"} ${SLOTS:+--slots "$SLOTS"} \
         ${POOL:+--pool "$POOL"} ${RETURN_QUEUE:+--return-queue "$RETURN_QUEUE"}

@@ -42,5 +42,6 @@ part_memory() {
 }
 
 round() {
-    TURNSTILE_TEST_LONG='' pytest_in tests/platforms/sdks --draw 2 test_{backlog,following,scopes}.py
+    TURNSTILE_TEST_LONG='' pytest_in tests/platforms/sdks --draw 2 \
+        test_{backlog,following,scopes}.py
 }

@@ -20,7 +20,8 @@ if [ $# -eq 0 ]; then
     if ! command -v cargo >/dev/null; then
         problem="cargo is not on the PATH"
     elif "$root/deploy/packages/announce.sh" install &&
-        cargo install --path "$root" --root "$work" --locked --features cli,kubernetes,standalone; then
+        cargo install --path "$root" --root "$work" --locked \
+            --features cli,kubernetes,standalone; then
         binary="$work/bin/turnstile"
     else
         problem="cargo could not compile it"

@@ -1,6 +1,6 @@
 //! Starts and stops a node in a program: `Node`, `TestNode`, and `Server` with its settings.
 //!
-//! No request passes through this crate, so installs do not optimise it.
+//! No request for a slot passes through this crate, so installs do not optimise it.
 //!
 //! Programs use the crate `turnstile`. What is public here and not exported there may change.
 

@@ -6,7 +6,7 @@ use std::io::{self, IsTerminal as _, Write};
 
 use tracing_subscriber::Layer as _;
 use tracing_subscriber::field::RecordFields;
-use tracing_subscriber::filter::Targets;
+use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::fmt::format::{DefaultFields, FormatFields, Writer};
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::{SubscriberInitExt as _, TryInitError};
@@ -57,7 +57,11 @@ impl Write for JsonLines {
 /// # Errors
 /// If this process already has a log.
 pub(crate) fn start(filter: LogFilter, format: LogFormat) -> Result<(), TryInitError> {
-    let filter = Targets::new().with_targets(filter.modules).with_default(filter.others);
+    let filter = Targets::new()
+        // At the level `info`, ractor enters a span for every message to an actor.
+        .with_target("ractor", filter.others.min(LevelFilter::WARN))
+        .with_targets(filter.modules)
+        .with_default(filter.others);
     let lines = tracing_subscriber::fmt::layer().with_writer(io::stderr);
     let lines = match format {
         LogFormat::Text => {

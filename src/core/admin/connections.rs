@@ -77,7 +77,7 @@ impl Admin {
         Ok((node, found.unwrap_or_else(|| ConnectionReport::unused(key.clone()))))
     }
 
-    /// Sends a query to a node, which may be this one.
+    /// Sends a query to a node, which may be this one. Boxed, so that it is compiled only once.
     pub(super) fn query(
         &self,
         node: NodeId,

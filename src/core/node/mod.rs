@@ -1,7 +1,7 @@
 //! Starts and stops the parts of a node: consensus, owners and a router.
 //!
-//! The crate `turnstile-embedded` boxes these futures, and so compiles them. Installs do not optimise
-//! that crate, so each part that requests pass through boxes its own future.
+//! The crate `turnstile-embedded` boxes these futures, and so compiles them. Installs do not
+//! optimise that crate, so each part that requests pass through boxes its own future.
 
 mod continuity;
 mod joining;

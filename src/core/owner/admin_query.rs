@@ -132,6 +132,8 @@ impl AdminResponder {
     }
 
     /// Answers a query. Connections of shards that crash or do not reply in time are left out.
+    ///
+    /// Boxed, so that it is compiled only once.
     pub(crate) fn answer(&self, query: AdminQuery) -> BoxFuture<'_, AdminReply> {
         Box::pin(async move {
             match query {

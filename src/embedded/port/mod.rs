@@ -64,7 +64,7 @@ pub async fn routes(api: &ApiServices) -> axum::Router {
 
 /// Builds the routes of a node, and the handle that reports its health.
 ///
-/// As `dyn`, the future and all handlers are compiled here, and not again in each crate that serves.
+/// As `dyn`, the future and all handlers are compiled here, and not again in each calling crate.
 fn build_services(
     api: &ApiServices,
     draining: watch::Receiver<bool>,

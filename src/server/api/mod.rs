@@ -1,6 +1,6 @@
 //! The network API of a node: the calls of gRPC and of HTTP/JSON, and who may make them.
 //!
-//! The crate `turnstile-embedded` serves them on one port, and adds the gRPC services for operators.
+//! The crate `turnstile-embedded` serves them on one port, beside the gRPC services for operators.
 //!
 //! Must not: decide which request gets a slot. This module parses a call, passes it to the router
 //! or to [`Admin`], and formats the response. The module `serving` maps all errors.

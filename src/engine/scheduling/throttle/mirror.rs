@@ -460,8 +460,8 @@ impl Mirror {
         self.is_refused_by_ledger = false;
     }
 
-    /// Whether the ledger has refused this niceness. If the mirror has capacity, the cold-start wait
-    /// explains that, or else a save that is overdue.
+    /// Whether the ledger has refused this niceness. If the mirror has capacity, the cold-start
+    /// wait explains that, or else a save that is overdue.
     pub(super) fn awaits_cold_start(&self, now: LedgerTime, niceness: Niceness) -> bool {
         self.is_refused_by_ledger && self.not_before_for(niceness) > now
     }

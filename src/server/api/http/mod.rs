@@ -56,8 +56,8 @@ use crate::serving::{HttpError, Problem, Slots};
 
 /// The routes of each topic. Of two routes that fit a path, the one that serves it comes first.
 ///
-/// The handlers in a `const` are compiled in the crate that uses it, which installs do not optimise.
-/// So the topics that requests pass through have their routes in a `static`.
+/// The handlers in a `const` are compiled in the crate that uses it, which installs do not
+/// optimise. So the topics that requests pass through have their routes in a `static`.
 pub const ROUTES: &[&[Route]] = &[
     acquire::ROUTES,
     permit::ROUTES,
