@@ -304,6 +304,7 @@ impl Run {
     }
 
     /// Starts the task that fills an empty ledger. Returns whether nodes may join the ring.
+    #[inline]
     fn open_ledger(&mut self) -> watch::Receiver<bool> {
         let continuity = self.continuity.clone();
         let consensus = Arc::clone(&self.consensus);
@@ -320,6 +321,7 @@ impl Run {
     }
 
     /// Starts the task that saves checkpoints and warns of the cold-start wait.
+    #[inline]
     fn keep_ledger(&mut self, is_opened: Option<watch::Receiver<bool>>) {
         let continuity = self.continuity.clone();
         let consensus = Arc::clone(&self.consensus);

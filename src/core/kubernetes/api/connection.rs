@@ -100,6 +100,7 @@ impl std::fmt::Debug for Connection {
 
 impl Connection {
     /// Reads the variables of the pod and the files in `account`.
+    #[inline]
     pub(super) fn open(account: &Path, clock: Clock) -> Result<Self, KubernetesError> {
         let opened = || {
             let server = server()?;
@@ -142,6 +143,7 @@ impl Connection {
         KubernetesError::Unauthorized { account: self.account.display().to_string(), remedy }
     }
 
+    #[inline]
     fn client(&self, is_refused: bool) -> Client {
         let now = self.clock.now();
         let mut current = self.client.lock();
@@ -179,6 +181,7 @@ fn read(path: &Path) -> Result<String, String> {
 }
 
 /// kube's own stack would need a default provider of cryptography, which belongs to the program.
+#[inline]
 fn client(server: &Uri, account: &Path) -> Result<Client, String> {
     let path = account.join("token");
     let token = HeaderValue::try_from(format!("Bearer {}", read(&path)?));
