@@ -59,17 +59,15 @@ async fn a_long_list_waits_and_holds_up_no_other_connection_scope_or_urgent_call
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn parked_calls_outlast_a_failover_and_follow_in_order_while_all_permits_are_held() {
+/// Checks the permits of the calls that were parked during a failover, in the order of the calls.
+async fn parked_during_a_failover(limit: RateLimit, check: impl FnOnce(&[Permit])) {
     let node = Node::start(NodeConfig::in_memory()).await.unwrap();
     let local = node.throttler();
     let first = Front::of(&node).await;
     let second = Front::of(&node).await;
     let nodes = [first.address, second.address].map(|address| address.to_string());
     let throttler = Throttler::connect(nodes).in_order().lazy().unwrap();
-    // A grant that came too late would be replaced by a later one.
-    let limit = RateLimit::new(1_000_000, HOUR).unwrap().with_delivery_bound(Duration::ZERO);
-    let api = Connection::new("test", "list", limit.unwrap()).unwrap();
+    let api = Connection::new("test", "list", limit).unwrap();
     local.pause(&api).await.unwrap();
     let list = start(&throttler, std::iter::repeat_n(&api, BEYOND_SESSION));
     eventually("calls wait at the node", async || local.report().await.waiters > 0).await;
@@ -77,11 +75,33 @@ async fn parked_calls_outlast_a_failover_and_follow_in_order_while_all_permits_a
     local.resume(&api).await.unwrap();
     let mut permits: Vec<_> = soon(list.collect()).await;
     permits.sort_by_key(|(number, _)| *number);
+    let permits: Vec<_> = permits.into_iter().map(|(_, permit)| permit).collect();
     // The session had sent the first 9,000 calls.
-    assert!(permits[9000..].is_sorted_by_key(|(_, permit)| permit.grant_number()));
+    check(&permits[9000..]);
     drop(permits);
     second.stop().await;
     node.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn parked_calls_outlast_a_failover_and_follow_in_order_while_all_permits_are_held() {
+    // A grant that came too late would be replaced by a later one.
+    let limit = RateLimit::new(1_000_000, HOUR).unwrap().with_delivery_bound(Duration::ZERO);
+    let check = |permits: &[Permit]| assert!(permits.is_sorted_by_key(Permit::grant_number));
+    parked_during_a_failover(limit.unwrap(), check).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn with_default_margins_no_parked_call_overtakes_an_earlier_one_that_waits() {
+    let check = |permits: &[Permit]| {
+        for (position, earlier) in permits.iter().enumerate() {
+            let wait = earlier.requeued_at().get()..earlier.grant_number().get();
+            for later in &permits[position + 1..] {
+                assert!(!wait.contains(&later.grant_number().get()), "{earlier:?} {later:?}");
+            }
+        }
+    };
+    parked_during_a_failover(RateLimit::new(1_000_000, HOUR).unwrap(), check).await;
 }
 
 #[tokio::test]
