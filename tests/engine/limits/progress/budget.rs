@@ -335,6 +335,9 @@ impl Budget {
         let kept = self.known.filter(is_same).map(|known| known.exact_room(limit, now));
         let ours = reset.map_or(used, |_| expected.min(size - remaining + uncertain));
         let others = size - remaining - ours;
+        let others_before =
+            self.known.filter(|known| known.size == size).map_or(0, |known| known.others);
+        let certain = if others > overtaking { others } else { 0 };
         self.known = Some(Known {
             size,
             room: kept.unwrap_or(i128::from(left) * unit(limit)),
@@ -342,7 +345,7 @@ impl Budget {
             changed_at: now,
             ends_at: now + reset.unwrap_or(Duration::MAX).min(limit.span()),
             shown: reset.map(|_| remaining),
-            others: if !is_bucket && others > overtaking { others } else { 0 },
+            others: if is_bucket { 0 } else { others_before.min(others + overtaken).max(certain) },
             ours,
             read_at: now,
             is_lagging,
