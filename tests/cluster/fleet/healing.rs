@@ -200,7 +200,8 @@ async fn every_fleet_heals_in_time() {
 fn by_name(names: &NameServer, address: SocketAddr) -> NodeConfig {
     let peers = [format!("dns:{NAME}:{}", address.port()).parse().unwrap()];
     let cluster = ClusterConfig::new(address, peers, NonZeroUsize::new(3).unwrap());
-    let cluster = cluster.with_nameserver(names.address());
+    // After a stall, a successor has no proof that the old cluster has ended, and waits this long.
+    let cluster = cluster.with_nameserver(names.address()).with_heal_delay(DELAY);
     NodeConfig::in_memory().with_cluster(cluster).with_cold_start_hold(Duration::ZERO)
 }
 
@@ -223,9 +224,6 @@ async fn the_handles_of_a_node_in_memory_stay_valid_when_it_heals() {
     let throttler = nodes[0].throttler();
     let admin = nodes[0].admin();
     eventually("all nodes vote", async || admin.status().await.voters.len() == 3).await;
-    // A cluster that loses its majority before this may need two minutes to heal.
-    let is_raised = async || admin.status().await.level == admin.status().await.newest_level;
-    eventually("the cluster has its level", is_raised).await;
     let hourly = connection("hourly", 1, HOUR);
     soon(throttler.throttle(&hourly, || async {})).await.unwrap();
     // A later entry shows that this node has applied the charge.
