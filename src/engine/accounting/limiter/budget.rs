@@ -114,7 +114,7 @@ impl Budget {
         self.authority != Authority::Absent
     }
 
-    /// Whether the last reading of a window has shown calls of other programs.
+    /// Whether other programs count as having spent a part of the window.
     pub(crate) const fn is_shared(&self) -> bool {
         self.others() > 0
     }

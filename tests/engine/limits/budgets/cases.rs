@@ -361,6 +361,43 @@ fn calls_that_are_open_together_do_not_hide_what_others_have_spent() {
 }
 
 #[test]
+fn a_first_reading_within_a_burst_frees_no_more_than_it_shows() {
+    // Others have spent 10 of 40. The probe is slow, so the stated count goes without a reading.
+    let mut callers = Callers::new("20/1h:follow:leave=0%");
+    assert_eq!([callers.ask(60), callers.wait(2 * SECOND)], [1, 20]);
+    // The reading may lack the probe.
+    assert_eq!(callers.answer(1, until(left(28, 40), HOUR)), 29);
+}
+
+#[test]
+fn a_remainder_that_lags_does_not_hide_what_others_have_spent() {
+    // Others have spent 10 of 40, and the platform counts each call a second late.
+    let mut callers = Callers::new("10/1h:follow:leave=0%");
+    for number in 0..30_u32 {
+        callers.ask(1);
+        let counted = 10 + (number + 1).saturating_sub(10);
+        callers.answer(number as usize, until(left(40 - counted, 40), HOUR));
+        callers.wait(SECOND / 10 - 2 * MOMENT);
+    }
+    // The first reading looks as if others had spent 9.
+    assert_eq!(callers.ask(20), 31);
+}
+
+#[test]
+fn what_others_have_spent_is_free_after_a_window_of_steady_calls() {
+    let mut callers = Callers::new("40/10s:follow:leave=0%");
+    callers.ask(1);
+    callers.answer(0, left(29, 40));
+    // Two calls a second. The calls of the other program leave the window after the first reading.
+    for number in 1..30_u32 {
+        callers.wait(SECOND / 2);
+        callers.ask(1);
+        callers.answer(number as usize, left(40 - (number + 1).min(20), 40));
+    }
+    assert_eq!(callers.ask(40), 50);
+}
+
+#[test]
 fn the_platform_s_reset_opens_a_full_window_also_for_a_new_owner() {
     let mut callers = Callers::new("10/1h:follow");
     callers.ask(10);

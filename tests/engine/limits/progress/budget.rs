@@ -54,6 +54,8 @@ pub(super) struct Known {
     /// The reading's own remainder, if it has named a reset.
     shown: Option<i64>,
     pub(super) others: i64,
+    /// One window after the last reading that has shown as many calls of others as were known.
+    others_until: LedgerTime,
     /// What the platform counted of our calls up to the reading's grant.
     ours: i64,
     pub(super) max_pause: Duration,
@@ -280,7 +282,7 @@ impl Budget {
         let since = Self::sum(
             &self.journal[self.read.replace(index).map_or(0, |previous| previous + 1)..=index],
         );
-        let Entry::Grant { at, used, .. } = self.journal[index] else { unreachable!() };
+        let Entry::Grant { at, used, amount, .. } = self.journal[index] else { unreachable!() };
         let before = &self.journal[..index];
         let after = &self.journal[index + 1..];
         let is_open =
@@ -317,15 +319,20 @@ impl Budget {
         });
         let excess = size - remaining - expected;
         let was_prompt = self.known.is_some_and(|known| known.is_prompt);
-        let is_prompt = excess == 0 || was_prompt && excess <= overtaking;
+        let same_size = self.known.filter(|known| known.size == size);
+        let others_before =
+            same_size.map(|known| if now < known.others_until { known.others } else { 0 });
+        let is_shared = others_before.is_some_and(|others| others > 0);
+        let is_prompt = excess == 0 && !is_shared || was_prompt && excess <= overtaking;
         let is_lagging =
             reading.source == Some(Source::Salesforce) || is_bucket && remaining == size;
         let recent = if is_prompt || is_lagging { 0 } else { self.recent(limit, index, at) };
         let uncertain = overtaken.max(recent);
-        let alike =
-            self.known.filter(|known| known.size == size).map(|known| known.room(limit, now));
+        let alike = same_size.map(|known| known.room(limit, now));
+        let stated = limit.request_count().get().into();
+        let growth = (size - self.known.map_or(stated, |known| known.size)).max(0);
         let left = match alike.unwrap_or(size - used - Self::sum(after)) {
-            own if own <= high + overtaking => own.max(high - uncertain),
+            own if own <= high + overtaking => (own - growth).max(high - uncertain),
             _ if alike.is_some() => high,
             _ => high - overtaken,
         };
@@ -335,8 +342,8 @@ impl Budget {
         let kept = self.known.filter(is_same).map(|known| known.exact_room(limit, now));
         let ours = reset.map_or(used, |_| expected.min(size - remaining + uncertain));
         let others = size - remaining - ours;
-        let others_before =
-            self.known.filter(|known| known.size == size).map_or(0, |known| known.others);
+        let hidden = overtaken.max(recent - amount);
+        let kept_others = others_before.unwrap_or(growth).min(others + hidden);
         let certain = if others > overtaking { others } else { 0 };
         self.known = Some(Known {
             size,
@@ -345,7 +352,10 @@ impl Budget {
             changed_at: now,
             ends_at: now + reset.unwrap_or(Duration::MAX).min(limit.span()),
             shown: reset.map(|_| remaining),
-            others: if is_bucket { 0 } else { others_before.min(others + overtaken).max(certain) },
+            others: if is_bucket { 0 } else { kept_others.max(certain) },
+            others_until: same_size
+                .filter(|_| Some(others) < others_before)
+                .map_or(now + limit.window(), |known| known.others_until),
             ours,
             read_at: now,
             is_lagging,

@@ -65,6 +65,7 @@ struct Call {
 pub(super) struct ReadCall {
     pub number: GrantNumber,
     pub granted_at: LedgerTime,
+    pub amount: i64,
     /// The running total of our calls, up to this call.
     pub total: i64,
     /// What the limit counted right after the grant.
@@ -175,6 +176,7 @@ impl Calls {
         Ok(ReadCall {
             number,
             granted_at: call.at,
+            amount: amount(call),
             total: call.total,
             used: call.used.into(),
             counted: call.total.wrapping_sub(self.uncounted).clamp(0, call.used.into()),

@@ -28,6 +28,8 @@ pub(super) struct Revision<'a> {
     pub is_refusal: bool,
     /// Whether the platform counted calls promptly before this reading.
     pub was_prompt: bool,
+    /// When the calls of other programs that earlier readings have shown have left the window.
+    pub others_until: LedgerTime,
 }
 
 impl Revision<'_> {
@@ -101,10 +103,12 @@ impl Revision<'_> {
     }
 
     /// Whether the platform counts calls promptly. A reading shows that by counting exactly our
-    /// calls. A higher figure may hide a lag, or may be a lagging remainder that has caught up.
+    /// calls. A higher figure may hide a lag, or may be a lagging remainder that has caught up. The
+    /// calls of other programs may make up for a lag exactly.
     pub(super) fn is_prompt(&self) -> bool {
         let excess = self.reading.used() - self.expected_count();
-        excess == 0 || self.was_prompt && excess <= self.call.overtaking
+        let is_shared = self.previous_others().is_some_and(|others| others > 0);
+        excess == 0 && !is_shared || self.was_prompt && excess <= self.call.overtaking
     }
 
     /// What the reading may lack of our calls up to the read call, although they are not free.
@@ -126,14 +130,37 @@ impl Revision<'_> {
         if is_new_period { counted.min(since_reading.max(0)) } else { counted }
     }
 
-    /// What other programs have spent. The previous figure stays as far as reordered calls of our
-    /// own could explain the difference.
+    /// What other programs have spent. The previous figure stays as far as our own reordered or
+    /// uncounted calls could explain the difference.
     fn others(&self) -> u32 {
-        let shown = self.reading.used() - self.counted();
-        let previous = self.previous_of_same_size().map_or(0, Budget::others);
-        let kept = i64::from(previous).min(shown + self.call.overtaken);
-        let certain = if shown > self.call.overtaking { shown } else { 0 };
+        let ReadCall { amount, overtaken, overtaking, .. } = self.call;
+        let shown = self.shown_others();
+        // The read call must not count as uncertain, or the figure could never return to zero.
+        let hidden = overtaken.max(self.uncertain() - amount);
+        let kept = self.previous_others().unwrap_or_else(|| self.growth()).min(shown + hidden);
+        let certain = if shown > overtaking { shown } else { 0 };
         kept.max(certain).try_into().unwrap_or(u32::MAX)
+    }
+
+    fn shown_others(&self) -> i64 {
+        self.reading.used() - self.counted()
+    }
+
+    /// `None` for the first reading of this size.
+    fn previous_others(&self) -> Option<i64> {
+        let others = self.previous_of_same_size()?.others();
+        Some(if self.now < self.others_until { others.into() } else { 0 })
+    }
+
+    /// Whether the figure of other programs comes from this reading, and so lasts another window.
+    pub(super) fn renews_others(&self) -> bool {
+        self.previous_others().is_none_or(|previous| previous <= self.shown_others())
+    }
+
+    /// By how much the reading raises the size. That part is not free until a reading shows so.
+    fn growth(&self) -> i64 {
+        let before = self.previous().map_or(self.limit.request_count(), |previous| previous.size);
+        self.reading.limit.get().saturating_sub(before.get()).into()
     }
 
     fn previous_of_same_size(&self) -> Option<&Budget> {
@@ -151,7 +178,8 @@ impl Revision<'_> {
         let alike = self.previous_of_same_size();
         let expected = alike.map_or(by_count, |previous| previous.capacity(self.now));
         if expected <= high + self.call.overtaking {
-            return expected.max(high.saturating_sub(unless_planted(self.uncertain())));
+            let known = expected - self.growth();
+            return known.max(high.saturating_sub(unless_planted(self.uncertain())));
         }
         alike.map_or(high.saturating_sub(unless_planted(self.call.overtaken)), |_| high)
     }

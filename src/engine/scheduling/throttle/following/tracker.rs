@@ -40,6 +40,8 @@ pub(super) struct BudgetTracker {
     is_stated: bool,
     /// See [`Revision::is_prompt`].
     is_prompt: bool,
+    /// See [`Revision::others_until`]. `None` before this owner's first reading.
+    others_until: Option<LedgerTime>,
     /// How far readings have moved the remainder from the ledger's figure.
     pub drift: i64,
     /// Whether the ledger should learn the budget even without a charge.
@@ -60,6 +62,7 @@ impl BudgetTracker {
             doubted: Default::default(),
             is_stated: Default::default(),
             is_prompt: Default::default(),
+            others_until: Default::default(),
             drift: Default::default(),
             has_news: Default::default(),
         }
@@ -98,9 +101,17 @@ impl BudgetTracker {
                     Ok(call) => call,
                     Err(outcome) => return outcome,
                 };
-                let was_prompt = self.is_prompt;
-                let revision =
-                    Revision { limiter, limit: &limit, now, reading, call, is_refusal, was_prompt };
+                let read_at = limiter.budget(&limit).map_or(now, |budget| budget.read_at);
+                let revision = Revision {
+                    limiter,
+                    limit: &limit,
+                    now,
+                    reading,
+                    call,
+                    is_refusal,
+                    was_prompt: self.is_prompt,
+                    others_until: *self.others_until.get_or_insert(read_at + limit.window()),
+                };
                 // A response that is reported twice must not confirm itself.
                 let is_repeated =
                     self.doubted == Some(number) && reading.identity != Identity::Stated;
@@ -142,6 +153,9 @@ impl BudgetTracker {
         budget.ignored = ignored::after_use(ignored, reading.limit);
         self.calls.accept(call, revision.counted());
         self.is_prompt = revision.is_prompt();
+        if revision.renews_others() {
+            self.others_until = Some(now + limit.window());
+        }
         if revision.previous().is_none_or(|previous| previous.size != budget.size) {
             self.calls.note_resize();
         }
