@@ -97,7 +97,7 @@ def test_the_other_programs_of_the_readme_work(
 ) -> None:
     (tmp_path / program).write_text(PATIENT + programs()[program])
     # The HTTP libraries come from the environment of the tests, and the client from its wheel.
-    needs_libraries = re.search(r"^import (httpx|requests)", programs()[program], re.MULTILINE)
+    needs_libraries = re.search(r"(?m)^(import|from) \S*(httpx|requests)", programs()[program])
     libraries = sysconfig.get_path("purelib") if needs_libraries else ""
     output, errors = run_with_errors(python, program, cwd=tmp_path, PATH=path, PYTHONPATH=libraries)
     assert without_slowness(errors) == ""

@@ -9,10 +9,12 @@ const github = { platform: "github", connection: "acme", rateLimit };
 const fake = new FakeTurnstile();
 await fake.acquire(github);
 
-export default withTurnstile(async (job: SandboxedJob<unknown>) => {
-  try {
-    return await fake.throttle(github, () => job.data, { deferAfterSeconds: 2 });
-  } finally {
-    await fake.advance(rateLimit.windowSeconds);
-  }
+const processor = withTurnstile(async (job: SandboxedJob<unknown>) => {
+  return await fake.throttle(github, () => job.data, { deferAfterSeconds: 2 });
 });
+
+// The second run may be in another sandbox, which has a fake of its own.
+export default async (job: SandboxedJob<unknown>, token?: string) => {
+  if (job.attemptsStarted > 1) await fake.advance(rateLimit.windowSeconds);
+  return await processor(job, token);
+};
