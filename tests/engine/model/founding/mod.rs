@@ -51,7 +51,7 @@ fn explorations() -> Vec<(&'static str, Bounds)> {
     ]
 }
 
-/// The additional explorations of `make test SUITE=model LONG=1`.
+/// The additional explorations of `make test SUITE=model PART=largest`.
 fn wide_explorations() -> Vec<(&'static str, Bounds)> {
     vec![
         (
@@ -100,7 +100,7 @@ fn every_order_of_events_founds_at_most_one_cluster() {
 }
 
 #[test]
-#[ignore = "takes two minutes: `make test SUITE=model LONG=1` runs it"]
+#[ignore = "takes minutes: `make test SUITE=model PART=largest` runs it"]
 fn more_nodes_and_ballots_found_at_most_one_cluster() {
     for (name, bounds) in wide_explorations() {
         explore(name, bounds);

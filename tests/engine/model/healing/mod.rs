@@ -101,7 +101,7 @@ fn nodes_that_inherit_at_any_time_never_grant_together() {
 }
 
 #[test]
-#[ignore = "takes minutes: `make test SUITE=model LONG=1` runs it"]
+#[ignore = "takes minutes: `make test SUITE=model PART=largest` runs it"]
 fn more_events_at_any_times_never_let_two_clusters_grant() {
     let explorations: [(&str, &[Event]); 7] = [
         ("cut off, replaced and back", &[&[Cut("AB")], &[Start("DE")], &[Unlist("AB")], &[Mend]]),
