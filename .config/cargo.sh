@@ -18,8 +18,7 @@ require() { # PROGRAM REMEDY
 }
 
 # With huge pages, the allocator of rustc has fewer page faults.
-[ ! -d /sys/kernel/mm/transparent_hugepage ] || [ "$1" = test ] || [ "$1" = nextest ] ||
-    export MALLOC_CONF=thp:always
+[ ! -d /sys/kernel/mm/transparent_hugepage ] || [ "$1" = test ] || export MALLOC_CONF=thp:always
 
 [ "$1" != flags ] || { echo "${flags[*]}" && exit; }
 require cargo "get it from https://rustup.rs (Rust 1.100 or later)"
@@ -28,6 +27,6 @@ case $1 in
 # --benches builds nothing without the feature `benchmarks`. But the flag gives the dependencies the
 # features that they have in tests, so the tests compile none of them again.
 binary) exec cargo build "${flags[@]}" --bin turnstile --benches "${@:2}" ;;
-nextest) exec cargo nextest run "${flags[@]}" "${@:2}" ;;
+nextest) exec cargo nextest "$2" "${flags[@]}" "${@:3}" ;;
 *) exec cargo "$1" "${flags[@]}" "${@:2}" ;;
 esac

@@ -45,9 +45,21 @@ need_binary() {
     fi
 }
 
+# nextest runs the tests of all programs side by side. It is not required.
+has_nextest() {
+    cargo nextest --version >/dev/null 2>&1
+}
+
+# With this list, nextest does not wait for a compiler that holds the lock of the build folder.
+readonly TEST_PROGRAMS=$ROOT/target/test_programs.json
+
 # Each example links a whole node, so only those that short tests run are built.
 need_rust_tests() {
     "$CARGO" build --tests --example={client,connectors_worker,embedded,first}
+    if has_nextest; then
+        "$CARGO" nextest list --tests --cargo-quiet --list-type binaries-only \
+            --message-format json >"$TEST_PROGRAMS"
+    fi
 }
 
 # The simulator, the model checker and the count of instructions need an optimised engine.
@@ -57,14 +69,13 @@ optimised() { # COMMAND ARGUMENT…
     "$CARGO" "$1" "${OPTIMISED[@]}" "${@:2}"
 }
 
-# nextest runs the tests of all programs side by side. It is not required. Most tests wait, so they
-# need the same number of threads on any machine.
+# Most tests wait, so they need the same number of threads on any machine.
 rust_tests() { # FILTER… --skip=FILTER…
     # nextest takes a flag's value only as a word of its own.
     # shellcheck disable=SC2068
     set -- ${@/#--skip=/--skip }
-    if cargo nextest --version >/dev/null 2>&1; then
-        "$CARGO" nextest --tests --no-tests=pass -- "$@"
+    if has_nextest; then
+        cargo nextest run --binaries-metadata "$TEST_PROGRAMS" --no-tests=pass -- "$@"
     else
         "$CARGO" test --tests --no-fail-fast -- --test-threads 4 "$@"
     fi

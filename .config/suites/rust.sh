@@ -5,13 +5,12 @@ SHORT_PARTS=quick
 
 prepare() {
     "$ROOT/.config/generate.sh" check-proto
-    optimised build --test engine
     need_rust_tests
 }
 
 run_all_except() { # FILTER…
     local status=0
-    # The simulator only computes, so it takes the CPU time that the tests of nodes leave.
+    # The simulator and its build only compute, so they take the CPU time that other tests leave.
     nice -n 7 "$CARGO" test --quiet "${OPTIMISED[@]}" --test engine -- ${ONLY:+"$ONLY"} &
     rust_tests ${ONLY:+"$ONLY"} "${@/#/--skip=}" || status=$?
     wait $! && return $status
@@ -26,5 +25,7 @@ part_with_waiting() {
     run_all_except timed:: "${SLOW_TESTS[@]}"
 }
 
-# Only `prepare`, which CI runs beside other suites.
-part_build() { :; }
+# CI builds the tests beside other suites.
+part_build() {
+    optimised build --test engine
+}
