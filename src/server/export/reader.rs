@@ -215,13 +215,11 @@ fn check_header(header: Header) -> Result<Header, ReadError> {
 }
 
 fn parse(number: usize, value: &RawValue) -> Result<Line, ReadError> {
-    serde_json::from_str(value.get()).map_err(|error| {
-        // Tracking the path takes time, so only a line that has failed is read that way.
-        let mut reader = serde_json::Deserializer::from_str(value.get());
-        let path = serde_path_to_error::deserialize::<_, Line>(&mut reader).err();
-        let path = path.map(|error| error.path().to_string()).filter(|path| path != ".");
+    let mut reader = serde_json::Deserializer::from_str(value.get());
+    serde_path_to_error::deserialize(&mut reader).map_err(|error| {
+        let path = Some(error.path().to_string()).filter(|path| path != ".");
         let field = path.map(|path| format!("{path}: ")).unwrap_or_default();
-        invalid(number, &format!("{field}{}", without_position(&error)))
+        invalid(number, &format!("{field}{}", without_position(error.inner())))
     })
 }
 
