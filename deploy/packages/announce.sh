@@ -5,8 +5,8 @@ set -euo pipefail
 # In minutes: the work that all cores share, and the crates that wait for each other.
 case $1 in
 debug) shared=4 serial=2 ;;
-install) shared=17 serial=2 ;;
-image) shared=20 serial=2 ;;
+install) shared=15 serial=2 ;;
+image) shared=18 serial=2 ;;
 dist) shared=26 serial=9 ;;
 esac
 cores=$(getconf _NPROCESSORS_ONLN)

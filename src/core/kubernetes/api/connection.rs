@@ -8,19 +8,18 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use http::header::{AUTHORIZATION, USER_AGENT};
-use http::{HeaderValue, Request, Uri};
+use http::header::{AUTHORIZATION, RETRY_AFTER, USER_AGENT};
+use http::{HeaderValue, Request, Response, StatusCode, Uri};
+use http_body_util::{BodyExt as _, Full};
+use hyper::body::{Bytes, Incoming};
 use hyper_rustls::HttpsConnector;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioExecutor;
-use kube::client::retry::RetryPolicy;
-use kube::client::{Body, ConfigExt as _};
-use kube::{Client, Config};
+use k8s_openapi::serde_json;
+use kube_core::Status;
 use metrics::Gauge;
 use parking_lot::Mutex;
 use thiserror::Error;
-use tower::retry::RetryLayer;
-use tower::{BoxError, ServiceBuilder};
 
 use super::token;
 use crate::clock::{self, Clock};
@@ -39,7 +38,9 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a call may take with all its attempts.
 const CALL_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The pauses after 429, 503 and 504, unless the server asks for a longer one.
+/// The answers of an overloaded server, and the pauses after them unless it asks for a longer one.
+const OVERLOADED: [StatusCode; 3] =
+    [StatusCode::TOO_MANY_REQUESTS, StatusCode::SERVICE_UNAVAILABLE, StatusCode::GATEWAY_TIMEOUT];
 const SHORTEST_BACKOFF: Duration = Duration::from_millis(200);
 const LONGEST_BACKOFF: Duration = Duration::from_secs(5);
 
@@ -61,19 +62,34 @@ impl CallError {
     pub(super) const fn code(&self) -> Option<u16> {
         if let Self::Refused { code, .. } = self { Some(*code) } else { None }
     }
+
+    pub(super) fn refused(code: u16, message: &str) -> Self {
+        Self::Refused { code, message: Redacted::long(message).to_string() }
+    }
+
+    /// Only the innermost cause tells an operator what has happened.
+    pub(super) fn failed(error: &(dyn Error + 'static)) -> Self {
+        Self::Failed(causes(error).last().unwrap_or(error).to_string())
+    }
 }
 
-impl From<kube::Error> for CallError {
-    fn from(error: kube::Error) -> Self {
-        if let kube::Error::Api(status) = error {
-            return Self::Refused {
-                code: status.code,
-                message: Redacted::long(&status.message).to_string(),
-            };
-        }
-        let causes = std::iter::successors(error.source(), |cause| (*cause).source());
-        Self::Failed(causes.last().map_or_else(|| error.to_string(), ToString::to_string))
+impl From<kube_core::request::Error> for CallError {
+    fn from(error: kube_core::request::Error) -> Self {
+        Self::failed(&error)
     }
+}
+
+impl From<serde_json::Error> for CallError {
+    fn from(error: serde_json::Error) -> Self {
+        Self::failed(&error)
+    }
+}
+
+/// An error and its sources.
+pub(super) fn causes<'a>(
+    error: &'a (dyn Error + 'static),
+) -> impl Iterator<Item = &'a (dyn Error + 'static)> {
+    std::iter::successors(Some(error), |cause| (*cause).source())
 }
 
 /// The way to the API server.
@@ -106,7 +122,7 @@ impl Connection {
             let server = server()?;
             let namespace = read(&account.join("namespace"))?;
             let client = Mutex::new(LoadedClient {
-                client: client(&server, account)?,
+                client: Client::load(account)?,
                 reload_at: clock.now() + RELOAD_AFTER,
             });
             let is_token_refused = KUBERNETES_TOKEN_REFUSED.gauge();
@@ -116,21 +132,36 @@ impl Connection {
         opened().map_err(|problem| KubernetesError::NotInPod { problem })
     }
 
-    /// Makes a call, and once more with a new token if the server refuses the current one.
-    pub(super) async fn call<T, F: Future<Output = Result<T, kube::Error>>>(
+    /// Makes a call, and returns its whole answer.
+    pub(super) async fn read_answer(&self, request: Request<Vec<u8>>) -> Result<Bytes, CallError> {
+        let read = async { read_body(self.send(request).await?).await };
+        within(CALL_TIMEOUT, Box::pin(read)).await?
+    }
+
+    /// Makes a call, and returns when its answer begins.
+    pub(super) async fn open_answer(
         &self,
-        call: impl Fn(Client, String) -> F,
-    ) -> Result<T, CallError> {
+        request: Request<Vec<u8>>,
+    ) -> Result<Incoming, CallError> {
+        within(CALL_TIMEOUT, Box::pin(self.send(request))).await?
+    }
+
+    /// Sends a request, and once more with a new token if the server refuses the current one.
+    async fn send(&self, mut request: Request<Vec<u8>>) -> Result<Incoming, CallError> {
+        let mut url = self.server.clone().into_parts();
+        url.path_and_query = request.uri().path_and_query().cloned();
+        *request.uri_mut() = Uri::from_parts(url).map_err(|error| CallError::failed(&error))?;
+        let request = request.map(Full::from);
         for is_refused in [false, true] {
-            let called = call(self.client(is_refused), self.namespace.clone());
-            let answer = clock::timeout(CALL_TIMEOUT, Box::pin(called)).await;
-            match answer.map_err(|late| CallError::Failed(late.to_string()))? {
-                Err(kube::Error::Api(status)) if status.code == 401 => {}
-                Ok(answer) => {
-                    self.is_token_refused.set(0);
-                    return Ok(answer);
-                }
-                Err(error) => return Err(error.into()),
+            let answer = self.client(is_refused).send(&request).await?;
+            if answer.status().is_success() {
+                self.is_token_refused.set(0);
+                return Ok(answer.into_body());
+            }
+            if answer.status() != StatusCode::UNAUTHORIZED {
+                let code = answer.status().as_u16();
+                let body = read_body(answer.into_body()).await?;
+                return Err(CallError::refused(code, message_of(&body).trim()));
             }
         }
         self.is_token_refused.set(1);
@@ -149,12 +180,26 @@ impl Connection {
         let mut current = self.client.lock();
         // If the files have been removed, the token that they had may still be valid.
         if (is_refused || now >= current.reload_at)
-            && let Ok(client) = client(&self.server, &self.account)
+            && let Ok(client) = Client::load(&self.account)
         {
             *current = LoadedClient { client, reload_at: now + RELOAD_AFTER };
         }
         current.client.clone()
     }
+}
+
+async fn within<T>(limit: Duration, call: impl Future<Output = T>) -> Result<T, CallError> {
+    clock::timeout(limit, call).await.map_err(|late| CallError::Failed(late.to_string()))
+}
+
+async fn read_body(body: Incoming) -> Result<Bytes, CallError> {
+    Ok(body.collect().await.map_err(|error| CallError::failed(&error))?.to_bytes())
+}
+
+/// The API server explains a failure in a `Status`, and a proxy in any text.
+fn message_of(body: &[u8]) -> String {
+    let status = serde_json::from_slice::<Status>(body);
+    status.map_or_else(|_| String::from_utf8_lossy(body).into_owned(), |status| status.message)
 }
 
 fn server() -> Result<Uri, String> {
@@ -180,34 +225,56 @@ fn read(path: &Path) -> Result<String, String> {
     Ok(text.trim().to_owned())
 }
 
-/// kube's own stack would need a default provider of cryptography, which belongs to the program.
-#[inline]
-fn client(server: &Uri, account: &Path) -> Result<Client, String> {
-    let path = account.join("token");
-    let token = HeaderValue::try_from(format!("Bearer {}", read(&path)?));
-    let mut token = token.map_err(|_| format!("{} has no token", path.display()))?;
-    token.set_sensitive(true);
-    let roots = TlsFiles { identity: None, ca: Some(account.join("ca.crt")) }.roots();
-    let tls = rustls::ClientConfig::builder_with_provider(crypto_provider())
-        .with_safe_default_protocol_versions()
-        .map_err(|error| error.to_string())?
-        .with_root_certificates(roots.map_err(|error| error.to_string())?)
-        .with_no_client_auth();
-    let mut tcp = HttpConnector::new();
-    tcp.enforce_http(false);
-    tcp.set_nodelay(true);
-    let https = hyper_util::client::legacy::Client::builder(TokioExecutor::new())
-        .build(HttpsConnector::from((tcp, tls)));
-    let attempt = tower::service_fn(move |mut request: Request<Body>| {
-        request.headers_mut().insert(AUTHORIZATION, token.clone());
-        request.headers_mut().insert(USER_AGENT, HeaderValue::from_static("turnstile"));
-        let answer = clock::timeout(ANSWER_TIMEOUT, https.request(request));
-        async move { Ok::<_, BoxError>(answer.await??) }
-    });
-    let retries = RetryPolicy::new(SHORTEST_BACKOFF, LONGEST_BACKOFF, u32::MAX, true);
-    let service = ServiceBuilder::new()
-        .layer(Config::new(server.clone()).base_uri_layer())
-        .layer(RetryLayer::new(retries.map_err(|error| error.to_string())?))
-        .service(attempt);
-    Ok(Client::new(service, ""))
+/// The token and the certificates that the account had at one time.
+#[derive(Clone)]
+struct Client {
+    https: hyper_util::client::legacy::Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
+    token: HeaderValue,
+}
+
+impl Client {
+    #[inline]
+    fn load(account: &Path) -> Result<Self, String> {
+        let path = account.join("token");
+        let token = HeaderValue::try_from(format!("Bearer {}", read(&path)?));
+        let mut token = token.map_err(|_| format!("{} has no token", path.display()))?;
+        token.set_sensitive(true);
+        let roots = TlsFiles { identity: None, ca: Some(account.join("ca.crt")) }.roots();
+        let tls = rustls::ClientConfig::builder_with_provider(crypto_provider())
+            .with_safe_default_protocol_versions()
+            .map_err(|error| error.to_string())?
+            .with_root_certificates(roots.map_err(|error| error.to_string())?)
+            .with_no_client_auth();
+        let mut tcp = HttpConnector::new();
+        tcp.enforce_http(false);
+        tcp.set_nodelay(true);
+        let https = hyper_util::client::legacy::Client::builder(TokioExecutor::new())
+            .build(HttpsConnector::from((tcp, tls)));
+        Ok(Self { https, token })
+    }
+
+    /// Sends a request until the server is not overloaded.
+    async fn send(&self, request: &Request<Full<Bytes>>) -> Result<Response<Incoming>, CallError> {
+        let mut backoff = SHORTEST_BACKOFF;
+        loop {
+            let mut attempt = request.clone();
+            attempt.headers_mut().insert(AUTHORIZATION, self.token.clone());
+            attempt.headers_mut().insert(USER_AGENT, HeaderValue::from_static("turnstile"));
+            let answer = within(ANSWER_TIMEOUT, self.https.request(attempt)).await?;
+            let answer = answer.map_err(|error| CallError::failed(&error))?;
+            if !OVERLOADED.contains(&answer.status()) {
+                return Ok(answer);
+            }
+            let asked = retry_after(answer).unwrap_or_default();
+            // Otherwise all pods would return at the same moment.
+            let spread = backoff.mul_f32(rand::random_range(1.0..2.0));
+            clock::sleep(spread.min(LONGEST_BACKOFF).max(asked.min(CALL_TIMEOUT))).await;
+            backoff = (backoff * 2).min(LONGEST_BACKOFF);
+        }
+    }
+}
+
+fn retry_after(answer: Response<Incoming>) -> Option<Duration> {
+    let seconds = answer.headers().get(RETRY_AFTER)?.to_str().ok()?.parse().ok()?;
+    Some(Duration::from_secs(seconds))
 }

@@ -4,8 +4,7 @@
 //! another node has written since. The view gets the readings in their order.
 
 use k8s_openapi::api::coordination::v1::Lease as LeaseObject;
-use kube::Api;
-use kube::api::{ObjectMeta, PostParams};
+use kube_core::ObjectMeta;
 
 use super::connection::CallError;
 use super::{Kubernetes, RETRY_DELAY, Shared};
@@ -133,19 +132,14 @@ impl Shared {
 
     /// A Lease that does not exist is one without a version.
     async fn read_lease(&self, name: &str) -> Result<LeaseObject, CallError> {
-        let found = self.connection.call(|client, namespace| async move {
-            Api::<LeaseObject>::namespaced(client, &namespace).get_opt(name).await
-        });
+        let found = self.connection.all::<LeaseObject>().get(name);
         let metadata = ObjectMeta { name: Some(name.to_owned()), ..ObjectMeta::default() };
         Ok(found.await?.unwrap_or(LeaseObject { metadata, spec: None }))
     }
 
     /// Unlike a POST, this can be allowed for one name.
     async fn write_lease(&self, name: &str, lease: &LeaseObject) -> Result<LeaseObject, CallError> {
-        let written = self.connection.call(|client, namespace| async move {
-            Api::namespaced(client, &namespace).replace(name, &PostParams::default(), lease).await
-        });
-        written.await
+        self.connection.all::<LeaseObject>().replace(name, lease).await
     }
 
     fn publish(&self, object: &LeaseObject, asked_at: Timestamp) {

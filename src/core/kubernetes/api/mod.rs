@@ -1,8 +1,9 @@
-//! The calls to the API server. Only this folder uses kube.
+//! The calls to the API server. Only this folder uses kube-core and k8s-openapi.
 
 mod connection;
 mod lease;
 mod objects;
+mod resources;
 mod rights;
 mod secret;
 mod token;

@@ -4,7 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
-use kube::core::Object;
+use kube_core::Object;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 

@@ -4,8 +4,6 @@ use futures_util::future::try_join_all;
 use k8s_openapi::api::authorization::v1::{
     ResourceAttributes, SelfSubjectAccessReview, SelfSubjectAccessReviewSpec,
 };
-use kube::Api;
-use kube::api::PostParams;
 
 use super::Shared;
 use super::connection::CallError;
@@ -72,22 +70,20 @@ impl Shared {
     }
 
     async fn may(&self, rule: Rule<'_>, verb: &str) -> Result<bool, CallError> {
-        let reviewed = self.connection.call(|client, namespace| async move {
-            let attributes = ResourceAttributes {
-                namespace: Some(namespace),
-                group: Some(rule.group.to_owned()),
-                resource: Some(rule.resource.to_owned()),
-                name: rule.name.map(str::to_owned),
-                verb: Some(verb.to_owned()),
-                ..ResourceAttributes::default()
-            };
-            let spec = SelfSubjectAccessReviewSpec {
-                resource_attributes: Some(attributes),
-                non_resource_attributes: None,
-            };
-            let review = SelfSubjectAccessReview { spec, ..SelfSubjectAccessReview::default() };
-            Api::all(client).create(&PostParams::default(), &review).await
-        });
+        let attributes = ResourceAttributes {
+            namespace: Some(self.connection.namespace.clone()),
+            group: Some(rule.group.to_owned()),
+            resource: Some(rule.resource.to_owned()),
+            name: rule.name.map(str::to_owned),
+            verb: Some(verb.to_owned()),
+            ..ResourceAttributes::default()
+        };
+        let spec = SelfSubjectAccessReviewSpec {
+            resource_attributes: Some(attributes),
+            non_resource_attributes: None,
+        };
+        let review = SelfSubjectAccessReview { spec, ..SelfSubjectAccessReview::default() };
+        let reviewed = self.connection.all_in_cluster::<SelfSubjectAccessReview>().create(&review);
         Ok(reviewed.await?.status.is_some_and(|status| status.allowed))
     }
 

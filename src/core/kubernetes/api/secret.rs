@@ -2,8 +2,7 @@
 
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
-use kube::Api;
-use kube::api::{ObjectMeta, PostParams};
+use kube_core::ObjectMeta;
 
 use super::Kubernetes;
 use super::connection::CallError;
@@ -84,17 +83,13 @@ impl Kubernetes {
         let metadata = ObjectMeta { name: Some(name.to_owned()), ..ObjectMeta::default() };
         let mut secret = found.unwrap_or(Secret { metadata, ..Secret::default() });
         secret.data.get_or_insert_default().insert(key.to_owned(), ByteString(value));
-        let secret = &secret;
-        let options = &PostParams::default();
-        let written = self.0.connection.call(|client, namespace| async move {
-            let secrets = Api::namespaced(client, &namespace);
-            if is_new {
-                secrets.create(options, secret).await
-            } else {
-                secrets.replace(name, options, secret).await
-            }
-        });
-        match written.await {
+        let secrets = self.0.connection.all::<Secret>();
+        let written = if is_new {
+            secrets.create(&secret).await
+        } else {
+            secrets.replace(name, &secret).await
+        };
+        match written {
             Ok(_) => Ok(()),
             // The right to create Secrets would give a pod the token of any service account.
             Err(error) if is_new && error.code() == Some(403) => Err(format!(
@@ -106,9 +101,6 @@ impl Kubernetes {
     }
 
     async fn secret(&self, name: &str) -> Result<Option<Secret>, CallError> {
-        let found = self.0.connection.call(|client, namespace| async move {
-            Api::namespaced(client, &namespace).get_opt(name).await
-        });
-        found.await
+        self.0.connection.all::<Secret>().get(name).await
     }
 }

@@ -4,14 +4,12 @@
 //! server end each watch after a few seconds, and continues from the last version.
 
 use std::net::SocketAddr;
-use std::pin::pin;
 use std::time::Duration;
 
-use futures_util::TryStreamExt as _;
 use k8s_openapi::api::core::v1::{Pod, Service};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
-use kube::api::{ApiResource, ListParams, WatchEvent, WatchParams};
-use kube::{Api, Client};
+use kube_core::params::{ListParams, WatchParams};
+use kube_core::{ObjectList, WatchEvent};
 
 use super::connection::CallError;
 use super::objects::{PodObject, Selection, runs_with_dns};
@@ -51,15 +49,9 @@ struct Position {
     version: Option<String>,
 }
 
-fn pods(client: Client, namespace: &str) -> Api<PodObject> {
-    Api::namespaced_with(client, namespace, &ApiResource::erase::<Pod>(&()))
-}
-
 impl Shared {
     pub(super) async fn selection(&self, name: &str) -> Result<Selection, CallError> {
-        let service = self.connection.call(|client, namespace| async move {
-            Api::<Service>::namespaced(client, &namespace).get_opt(name).await
-        });
+        let service = self.connection.all::<Service>().get(name);
         let select = |service| Selection::of(service, self.needs.has_generated_key);
         service.await?.and_then(select).ok_or_else(|| {
             let namespace = self.connection.namespace.clone();
@@ -75,10 +67,8 @@ impl Shared {
         selection: &Selection,
     ) -> Result<(), CallError> {
         let first_page = &ListParams::default().labels(&selection.labels).limit(PAGE_SIZE);
-        let listed = self.connection.call(|client, namespace| async move {
-            pods(client, &namespace).list(first_page).await
-        });
-        match listed.await?.items.into_iter().find(runs_with_dns) {
+        let listed: ObjectList<PodObject> = self.connection.all::<Pod>().list(first_page).await?;
+        match listed.items.into_iter().find(runs_with_dns) {
             Some(found) => {
                 let pod = found.metadata.name.unwrap_or_default();
                 Err(KubernetesError::PodWithDns { pod }.into())
@@ -157,11 +147,7 @@ impl Shared {
         let mut all = Vec::new();
         let mut request = ListParams::default().labels(&selection.labels).limit(PAGE_SIZE);
         loop {
-            let asked = &request;
-            let page = self.connection.call(|client, namespace| async move {
-                pods(client, &namespace).list(asked).await
-            });
-            let page = page.await?;
+            let page: ObjectList<PodObject> = self.connection.all::<Pod>().list(&request).await?;
             all.extend(page.items.into_iter().map(|pod| selection.pod(pod, own)));
             request.continue_token = page.metadata.continue_.filter(|token| !token.is_empty());
             if request.continue_token.is_none() {
@@ -184,15 +170,11 @@ impl Shared {
         let span = Duration::from_secs(seconds.into());
         let version = position.version.clone();
         let request = WatchParams::default().labels(&position.selection.labels).timeout(seconds);
-        let request = &request;
         let version = version.as_deref().unwrap_or_default();
         let ends_at = self.clock.now() + span;
-        let events = self.connection.call(|client, namespace| async move {
-            pods(client, &namespace).watch(request, version).await
-        });
-        let mut events = pin!(events.await?);
+        let mut events = self.connection.all::<Pod>().watch(&request, version).await?;
         let applied = async {
-            while let Some(event) = events.try_next().await? {
+            while let Some(event) = events.next().await? {
                 position.version = self.apply(event, &position.selection, own)?;
             }
             Ok::<(), CallError>(())
@@ -222,7 +204,9 @@ impl Shared {
             WatchEvent::Added(object) | WatchEvent::Modified(object) => (object, false),
             WatchEvent::Deleted(object) => (object, true),
             WatchEvent::Bookmark(bookmark) => return Ok(Some(bookmark.metadata.resource_version)),
-            WatchEvent::Error(status) => return Err(kube::Error::Api(status).into()),
+            WatchEvent::Error(status) => {
+                return Err(CallError::refused(status.code, &status.message));
+            }
         };
         let version = object.metadata.resource_version.clone();
         let pod = selection.pod(object, own);
@@ -239,7 +223,6 @@ impl Shared {
         let Some((service, _)) = &self.needs.peers else { return };
         let request =
             ListParams::default().labels(&format!("kubernetes.io/service-name={service}"));
-        let request = &request;
         let mut view = self.view.subscribe();
         let mut delay = ZONES_DELAY;
         loop {
@@ -248,10 +231,8 @@ impl Shared {
                 view.wait_for(|view| view.lacks_zones() && self.interval.borrow().is_some()).await,
             );
             clock::sleep(delay).await;
-            let slices = self.connection.call(|client, namespace| async move {
-                Api::<EndpointSlice>::namespaced(client, &namespace).list(request).await
-            });
-            match slices.await {
+            let slices = self.connection.all::<EndpointSlice>();
+            match slices.list::<ObjectList<EndpointSlice>>(&request).await {
                 Ok(slices) => self.view.send_modify(|view| {
                     let all = slices.items.into_iter().flat_map(|slice| slice.endpoints);
                     view.zones = all
