@@ -24,7 +24,7 @@ part_manifests() {
 
 part_fleets() {
     if is_long; then
-        pytest_in tests/deployment/kubernetes -n 8
+        pytest_in tests/deployment/kubernetes -n 6
     else
         pytest_in tests/deployment/kubernetes -n 4 -k "not (force or replaced)" \
             test_{days,embedded,peer_key,stopping,targets}.py
