@@ -82,7 +82,7 @@ def test_the_steps_build_the_binary_and_its_notices(context: Path, tmp_path: Pat
     assert folder == "/usr/share/doc/turnstile/"
     licence, notices = ((context / Path(file).relative_to(workdir)).read_text() for file in files)
     assert licence == (ROOT / "LICENSE").read_text()
-    for name in ("Rust standard library", "uPlot", "openraft", "kube"):
+    for name in ("Rust standard library", "uPlot", "openraft", "kube-core"):
         assert f"Component: {name} " in notices
     assert "Component: hdrhistogram " not in notices, "only the lab needs this crate"
 
