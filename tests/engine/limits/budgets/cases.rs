@@ -372,15 +372,33 @@ fn a_first_reading_within_a_burst_frees_no_more_than_it_shows() {
 #[test]
 fn a_remainder_that_lags_does_not_hide_what_others_have_spent() {
     // Others have spent 10 of 40, and the platform counts each call a second late.
-    let mut callers = Callers::new("10/1h:follow:leave=0%");
-    for number in 0..30_u32 {
-        callers.ask(1);
-        let counted = 10 + (number + 1).saturating_sub(10);
-        callers.answer(number as usize, until(left(40 - counted, 40), HOUR));
-        callers.wait(SECOND / 10 - 2 * MOMENT);
+    for failover_after in [None, Some(0), Some(4), Some(12), Some(28)] {
+        let mut callers = Callers::new("10/1h:follow:leave=0%");
+        for number in 0..30_u32 {
+            callers.ask(1);
+            let counted = 10 + (number + 1).saturating_sub(10);
+            callers.answer(number as usize, until(left(40 - counted, 40), HOUR));
+            if failover_after == Some(number) {
+                callers.owner.fail_over();
+            }
+            callers.wait(SECOND / 10 - 2 * MOMENT);
+        }
+        // The first reading looks as if others had spent 9.
+        assert_eq!(callers.ask(20), 31, "failover after {failover_after:?}");
     }
-    // The first reading looks as if others had spent 9.
-    assert_eq!(callers.ask(20), 31);
+}
+
+#[test]
+fn a_remainder_that_lags_does_not_free_the_unread_calls_of_a_previous_owner() {
+    let mut callers = Callers::new("40/1h:follow:leave=0%");
+    callers.ask(1);
+    callers.wait(2 * SECOND);
+    assert_eq!(callers.ask(29), 30);
+    callers.owner.fail_over();
+    assert_eq!(callers.ask(1), 31);
+    // The platform has counted only the probe so far.
+    callers.answer(30, until(left(39, 40), HOUR));
+    assert_eq!(callers.ask(40), 40);
 }
 
 #[test]

@@ -46,6 +46,10 @@ pub(super) struct Calls {
     read_total: i64,
     /// `total` when a reading last changed the size in force.
     resized_total: i64,
+    /// The calls before the first grant, such as those of a previous owner, and the latest time at
+    /// which they can have been granted.
+    earlier: i64,
+    earlier_until: LedgerTime,
 }
 
 #[derive(Debug)]
@@ -100,10 +104,18 @@ fn narrow(amount: u64) -> u32 {
 }
 
 impl Calls {
-    /// No grants yet, after earlier calls of which the platform counts up to `counted`.
-    pub(super) fn after(counted: u64) -> Self {
+    /// No grants yet, after earlier calls of which the platform counts up to `counted`. Without
+    /// `last_at`, they may all have come just before the first grant.
+    pub(super) fn after(counted: u64, last_at: Option<LedgerTime>) -> Self {
         let total = narrow(counted).into();
-        Self { total, read_total: total, resized_total: total, ..Self::default() }
+        Self {
+            total,
+            read_total: total,
+            resized_total: total,
+            earlier: total,
+            earlier_until: last_at.unwrap_or(LedgerTime::from_nanos(u64::MAX)),
+            ..Self::default()
+        }
     }
 
     /// Adds a grant of `amount`, after which the limit counts `used`.
@@ -120,6 +132,7 @@ impl Calls {
         {
             self.all.pop_front();
         }
+        self.earlier_until = self.earlier_until.min(now);
         self.correct(0, amount);
         let amount = narrow(amount);
         let used = narrow(used);
@@ -171,6 +184,8 @@ impl Calls {
         let before = self.all.range(..position).rev().take_while(is_near);
         let settled = self.all.partition_point(|earlier| earlier.at + LONGEST_LAG < call.at);
         let first_recent = self.all.get(settled).unwrap_or(call);
+        let since_first = call.total.wrapping_sub(first_recent.total).max(0);
+        let earlier = if call.at <= self.earlier_until + LONGEST_LAG { self.earlier } else { 0 };
         let since_reading = call.total.wrapping_sub(self.read_total);
         let since_resize = call.total.wrapping_sub(self.resized_total).max(0);
         Ok(ReadCall {
@@ -185,7 +200,7 @@ impl Calls {
             later: self.total.wrapping_sub(call.total),
             overtaken: before.filter(was_open).map(amount).sum(),
             overtaking: self.all.range(position + 1..).take_while(is_near).map(amount).sum(),
-            recent: call.total.wrapping_sub(first_recent.total).max(0) + amount(first_recent),
+            recent: earlier + amount(first_recent) + since_first,
         })
     }
 

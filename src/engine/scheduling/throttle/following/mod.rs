@@ -29,6 +29,7 @@ mod view;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
+use self::calls::Calls;
 use self::tracker::BudgetTracker;
 pub(super) use self::view::{BudgetView, Claim};
 use crate::accounting::limiter::{Budget, Budgets, Limiter};
@@ -79,9 +80,9 @@ impl BudgetTrackers {
         let restored = |limit| {
             let budget = limiter.budget(&limit);
             let used = limiter.used_of(&limit, LedgerTime::ZERO);
-            let granted_at =
-                budget.map(|budget| budget.changed_at).or((used > 0).then_some(LedgerTime::ZERO));
-            BudgetTracker::new(limit, granted_at, budget.and_then(Budget::ours).unwrap_or(used))
+            let changed_at = budget.map(|budget| budget.changed_at);
+            let calls = Calls::after(budget.and_then(Budget::ours).unwrap_or(used), changed_at);
+            BudgetTracker::new(limit, changed_at.or((used > 0).then_some(LedgerTime::ZERO)), calls)
         };
         Self(limiter.followed().map(restored).collect())
     }
@@ -109,7 +110,7 @@ impl BudgetTrackers {
             let amount = limit.amount_of(cost);
             let before = limiter.used_of(&limit, now).saturating_sub(limit.amount_of(charged));
             if self.find(&limit).is_none() {
-                self.add(limiter, BudgetTracker::new(limit, None, before));
+                self.add(limiter, BudgetTracker::new(limit, None, Calls::after(before, None)));
             }
             let Some(tracker) = self.find(&limit) else { continue };
             tracker.calls.add(&limit, now, call.number, amount, before + amount);

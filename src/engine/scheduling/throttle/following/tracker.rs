@@ -49,9 +49,7 @@ pub(super) struct BudgetTracker {
 }
 
 impl BudgetTracker {
-    /// `counted` is what the platform may count of our earlier calls.
-    pub(super) fn new(limit: RateLimit, granted_at: Option<LedgerTime>, counted: u64) -> Self {
-        let calls = Calls::after(counted);
+    pub(super) fn new(limit: RateLimit, granted_at: Option<LedgerTime>, calls: Calls) -> Self {
         Self {
             limit,
             calls,
