@@ -46,7 +46,7 @@ mod token;
 mod upstreams;
 
 use turnstile_core::{
-    clock, config, consensus, discovery, engine, security, spelling, telemetry, wire,
+    causes, clock, config, consensus, discovery, engine, security, spelling, telemetry, wire,
 };
 use turnstile_embedded::settings;
 use turnstile_server::{api, export, gateway, serving};

@@ -12,6 +12,9 @@ pub use turnstile_engine as engine;
 pub mod adaptors;
 #[cfg(feature = "node")]
 pub mod admin;
+#[cfg(any(feature = "client", feature = "node"))]
+#[doc(hidden)]
+pub mod causes;
 #[cfg(feature = "node")]
 #[doc(hidden)]
 pub mod checkpoint;

@@ -19,7 +19,7 @@ mod generated;
 pub mod serving;
 
 use turnstile_core::{
-    admin, checkpoint, client, clock, consensus, discovery, engine, events, listener, memory,
-    opaque, owner, peers, readings, refusal, router, security, spelling, stop_reason, telemetry,
-    wire,
+    admin, causes, checkpoint, client, clock, consensus, discovery, engine, events, listener,
+    memory, opaque, owner, peers, readings, refusal, router, security, spelling, stop_reason,
+    telemetry, wire,
 };

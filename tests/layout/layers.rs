@@ -14,8 +14,8 @@ const ENGINE_LAYERS: [&str; 5] = ["base", "model", "cluster", "accounting", "sch
 /// folders, because the paths of their modules are released as log targets.
 const OUTER_LAYERS: [&str; 8] = [
     "engine",
-    "checkpoint claims clock config consensus discovery events header_values kubernetes listener \
-     memory opaque readings refusal security spelling stop_reason telemetry wire",
+    "causes checkpoint claims clock config consensus discovery events header_values kubernetes \
+     listener memory opaque readings refusal security spelling stop_reason telemetry wire",
     "admin drain owner peers router",
     "adaptors client local",
     "node testing",

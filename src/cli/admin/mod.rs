@@ -104,15 +104,6 @@ pub(crate) fn status_message(status: &tonic::Status) -> String {
     })
 }
 
-/// The innermost cause. The outer errors only say that the connection failed.
-fn root_cause(error: &dyn std::error::Error) -> String {
-    let mut innermost = error;
-    while let Some(cause) = innermost.source() {
-        innermost = cause;
-    }
-    printable(&innermost.to_string())
-}
-
 /// Formats a duration in seconds with three decimals.
 pub(crate) fn seconds(span: Duration) -> String {
     format!("{:.3} s", span.as_secs_f64())

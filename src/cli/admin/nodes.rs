@@ -9,7 +9,8 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tonic::Status;
 
-use super::{CommandError, root_cause, status_message};
+use super::{CommandError, printable, status_message};
+use crate::causes::root_cause;
 use crate::discovery::host_and_port;
 use crate::local::{self, LocalArgs};
 use crate::security::PeerTls;
@@ -194,7 +195,7 @@ impl Nodes {
         let target = Target::parse(address, &self.credentials);
         let target = target.map_err(|error| error.to_string())?;
         let connected = target.connect(&target.endpoint()).await;
-        connected.map_err(|error| root_cause(&error))
+        connected.map_err(|error| printable(&root_cause(&error)))
     }
 }
 

@@ -1,7 +1,6 @@
 //! Pings an address to learn which node is there, and its status.
 
 use std::collections::VecDeque;
-use std::error::Error;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,6 +25,7 @@ use super::parts::partition::Partition;
 use super::peer_identity::{PeerIdentity, Verifier};
 use super::ping_schedule::PingSchedule;
 use super::{Parts, compatibility, exit_notices};
+use crate::causes::causes;
 use crate::consensus::exits::Exits;
 use crate::engine::base::time::Timestamp;
 use crate::engine::cluster::healing::{Answer, Report};
@@ -193,9 +193,8 @@ impl Pinger {
     /// Records what a failed ping shows: that no node runs at the address, or a node of another
     /// cluster does.
     fn record_failure(&self, link: &Link, status: &Status, pinged_at: Timestamp) {
-        let mut causes = std::iter::successors(status.source(), |cause| (*cause).source());
         let is_refusal = |error: &io::Error| error.kind() == io::ErrorKind::ConnectionRefused;
-        if causes.any(|cause| cause.downcast_ref().is_some_and(is_refusal)) {
+        if causes(status).any(|cause| cause.downcast_ref().is_some_and(is_refusal)) {
             link.record_refusal(pinged_at);
         } else if let Ok(response) = v1::GreetResponse::decode(status.details())
             && let Some(answer) = self.parse_answer(link, &response, pinged_at)

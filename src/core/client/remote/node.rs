@@ -12,6 +12,7 @@ use tonic::{Request, Status, Streaming};
 
 use super::failure::NodeFailure;
 use super::refusal::other_protocol;
+use crate::causes::root_cause;
 use crate::client::target::{NodeChannel, Target};
 use crate::client::{ConnectError, Credentials};
 use crate::clock;
@@ -173,15 +174,6 @@ impl NodeState {
         let each = self.failures.iter().map(|(address, reason)| format!("{address}: {reason}"));
         each.collect::<Vec<_>>().join("; ")
     }
-}
-
-/// Returns the innermost cause, because the outer errors only state that the connection failed.
-fn root_cause(error: &dyn Error) -> String {
-    let mut innermost = error;
-    while let Some(cause) = innermost.source() {
-        innermost = cause;
-    }
-    innermost.to_string()
 }
 
 /// The name by which `turnstile doctor` reports this process if it is late.

@@ -22,6 +22,7 @@ use parking_lot::Mutex;
 use thiserror::Error;
 
 use super::token;
+use crate::causes::root_cause;
 use crate::clock::{self, Clock};
 use crate::engine::base::time::Timestamp;
 use crate::kubernetes::KubernetesError;
@@ -67,9 +68,8 @@ impl CallError {
         Self::Refused { code, message: Redacted::long(message).to_string() }
     }
 
-    /// Only the innermost cause tells an operator what has happened.
     pub(super) fn failed(error: &(dyn Error + 'static)) -> Self {
-        Self::Failed(causes(error).last().unwrap_or(error).to_string())
+        Self::Failed(root_cause(error))
     }
 }
 
@@ -83,13 +83,6 @@ impl From<serde_json::Error> for CallError {
     fn from(error: serde_json::Error) -> Self {
         Self::failed(&error)
     }
-}
-
-/// An error and its sources.
-pub(super) fn causes<'a>(
-    error: &'a (dyn Error + 'static),
-) -> impl Iterator<Item = &'a (dyn Error + 'static)> {
-    std::iter::successors(Some(error), |cause| (*cause).source())
 }
 
 /// The way to the API server.

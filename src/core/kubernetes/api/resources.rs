@@ -14,7 +14,8 @@ use kube_core::{Request, Resource, WatchEvent};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::connection::{CallError, Connection, causes};
+use super::connection::{CallError, Connection};
+use crate::causes::causes;
 
 const NOT_FOUND: u16 = 404;
 

@@ -1,13 +1,12 @@
 //! One attempt of a request: it gets a slot and a connection, and is sent.
 
-use std::error::Error;
-use std::iter::successors;
 use std::time::Duration;
 
 use axum::extract::Request;
 use futures_util::future::OptionFuture;
 
 use super::Call;
+use crate::causes::causes;
 use crate::client::{AcquireError, PermitRef};
 use crate::clock;
 use crate::engine::model::ticket::Ticket;
@@ -186,9 +185,8 @@ impl Drop for Slot {
 
 /// Describes why a request has no response. The cause may be its own body.
 fn send_error(error: &hyper::Error) -> GatewayError {
-    let causes = successors(error.source(), |&cause| cause.source());
-    let body_error = causes.filter_map(|cause| cause.downcast_ref::<BodyError>()).next();
-    body_error
+    causes(error)
+        .find_map(|cause| cause.downcast_ref::<BodyError>())
         .cloned()
         .map_or_else(|| GatewayError::NoResponse { reason: error.to_string() }, GatewayError::Body)
 }
