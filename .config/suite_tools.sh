@@ -81,10 +81,10 @@ rust_tests() { # FILTER… --skip=FILTER…
     fi
 }
 
-# Runs tests of nodes one at a time, also the ignored ones, and prints their measurements.
-rust_tests_alone() { # FILTER…
+# Runs so many tests of nodes at a time, also the ignored ones, and prints their measurements.
+rust_trials() { # THREADS FILTER…
     "$CARGO" test --quiet --test cluster --test surfaces --no-fail-fast -- \
-        --include-ignored --nocapture --test-threads 1 "$@"
+        --include-ignored --nocapture --test-threads "$@"
 }
 
 pytest_in() { # FOLDER ARGUMENT…

@@ -62,7 +62,7 @@ part_sdks() {
 
 # Kills owners RUNS times. Then enforces the bounds on time that the tests of clusters only print.
 part_failover() {
-    TURNSTILE_TEST_RUNS=${RUNS:-10} rust_tests_alone kills::owners
+    TURNSTILE_TEST_RUNS=${RUNS:-10} rust_trials 1 kills::owners
     TURNSTILE_TEST_TIMED=1 TURNSTILE_TEST_LONG='' "$CARGO" test --test cluster --test surfaces -- \
         --test-threads 1 ${ONLY:+"$ONLY"}
 }

@@ -30,20 +30,21 @@ part_slow() {
 # These bound real time, so they need an idle machine.
 part_timed() {
     if is_long; then
-        rust_tests_alone timed::
+        rust_trials 1 timed::
     else
-        rust_tests_alone chaos::timed:: healing::timed:: many_clients::timed::
+        rust_trials 1 chaos::timed:: healing::timed:: many_clients::timed::
     fi
 }
 
 part_faults() {
     TURNSTILE_TEST_SEED=$SEED TURNSTILE_TEST_NEMESIS=$ONLY TURNSTILE_TEST_RUNS=${RUNS:-1} \
-        rust_tests_alone no_fault_breaks
+        rust_trials 2 no_fault_breaks
 }
 
 part_fleets() {
-    TURNSTILE_TEST_NEMESIS=$ONLY TURNSTILE_TEST_RUNS=${RUNS:-1} rust_tests_alone \
-        every_fleet_heals no_fleet_stays_down outlives_its_founder no_ordinary_day new_pods_wait
+    export TURNSTILE_TEST_NEMESIS=$ONLY TURNSTILE_TEST_RUNS=${RUNS:-1}
+    rust_trials 1 no_ordinary_day
+    rust_trials 2 every_fleet_heals no_fleet_stays_down outlives_its_founder new_pods_wait
 }
 
 round() {

@@ -16,8 +16,9 @@ use super::callers;
 /// Environment variable with the most connections that a worker's node tracks.
 pub(crate) const MAX_KEYS_ENV: &str = "TURNSTILE_TEST_MAX_KEYS";
 
-/// Concurrent calls of a flood, and its longest duration.
-const FLOOD_CONCURRENCY: usize = 1024;
+/// Concurrent calls of a flood, and its longest duration. The workers are not optimised, so more
+/// calls would only wait for the processor.
+const FLOOD_CONCURRENCY: usize = 256;
 const FLOOD_DURATION: Duration = Duration::from_secs(15);
 
 /// Environment variable with the address that a node listens at, if it advertises another one.

@@ -9,7 +9,7 @@ use super::run::Setup;
 use crate::support::Tool;
 
 /// Connections that a node tracks at most during a flood.
-pub(crate) const FLOOD_MAX_KEYS: u32 = 20_000;
+pub(crate) const FLOOD_MAX_KEYS: u32 = 5_000;
 
 /// File descriptors that a node may have open while idle clients take them all.
 pub(crate) const DESCRIPTORS: u32 = 256;

@@ -154,9 +154,19 @@ async fn kill_founder_too() -> Duration {
         founder.is_some()
     })
     .await;
-    // The founder still waits for its mandate, for 7 s.
-    tokio::time::sleep(Duration::from_secs(1)).await;
     let founder = [running.remove(founder.unwrap())];
+    // The founder still waits for its mandate, for 7 s.
+    eventually("the other voters know that they vote", async || {
+        let of_founder = fleet.api(founder[0]).status().await;
+        let mut informed = 0;
+        for pod in &running {
+            let status = fleet.api(*pod).status().await;
+            let is_alike = ["cluster", "voters"].iter().all(|key| status[key] == of_founder[key]);
+            informed += usize::from(is_alike);
+        }
+        informed >= 2 && of_founder["voters"].as_array().is_some_and(|voters| voters.len() == 3)
+    })
+    .await;
     let began = Instant::now();
     fleet.kill(&founder);
     fleet.set_listed(&founder, false);

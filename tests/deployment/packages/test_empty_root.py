@@ -32,7 +32,8 @@ class Root:
         (self.folder / name).write_text(text)
 
     def node(self, *flags: str, host: str = HOSTS[0]) -> NodeProcess:
-        return NodeProcess(flags, f"{host}:7878", "/turnstile", self.prefix)
+        # The harness starts nodes as embedded ones, which need /proc to keep other users out.
+        return NodeProcess([*flags, "--insecure"], f"{host}:7878", "/turnstile", self.prefix)
 
     def run(self, *arguments: str, host: str = HOSTS[0]) -> subprocess.CompletedProcess[str]:
         command = [*self.prefix, "/turnstile", *arguments, "--node", f"{host}:7878"]
