@@ -54,6 +54,12 @@ target/release/turnstile:
 	deploy/packages/announce.sh image
 	PROFILE=release deploy/packages/compile.sh
 
+# The same code for tests that preload a library, which a static binary would ignore.
+.PHONY: target/release/turnstile-dynamic
+target/release/turnstile-dynamic:
+	PROFILE=release LINK=dynamic deploy/packages/compile.sh
+	cp target/release/turnstile $@
+
 # The tuned binary of a release.
 target/dist/turnstile: Cargo.toml Cargo.lock $(addprefix deploy/packages/,program.sh training.sh compile.sh static_glibc.c) $(shell find src -type f)
 	deploy/packages/program.sh

@@ -7,6 +7,7 @@ BUDGET=14
 
 prepare() {
     need_examples late_worker
+    if is_long; then need target/release/turnstile-dynamic; fi
     need_binary
     need python typescript sdks
 }

@@ -74,7 +74,9 @@ def start_cluster(directory: Path, offset: int) -> Cluster:
     is_dynamic = (
         b"libc.so" in subprocess.run(["ldd", BINARY], capture_output=True, check=False).stdout
     )
-    program = BINARY if is_dynamic else ROOT / "target/debug/turnstile"
+    # The load of the long form is too much for six unoptimised nodes.
+    other = ROOT / ("target/release/turnstile-dynamic" if IS_LONG else "target/debug/turnstile")
+    program = BINARY if is_dynamic else other
     return Cluster.start(directory, variables=variables, program=program)
 
 
