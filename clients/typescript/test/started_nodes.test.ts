@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { test, type TestContext } from "node:test";
 
-import { Turnstile } from "../src/index.js";
+import { Turnstile, close, throttle } from "../src/index.js";
 import { connection } from "./support/client.js";
 import { TURNSTILE, folder, freeAddresses, run, setVariables, until } from "./support/processes.js";
 
@@ -106,4 +106,11 @@ test("an embedded node has clear errors", async (t) => {
   setVariables(t, { TURNSTILE_BIN: "no-such-turnstile" });
   assert.throws(() => Turnstile.local(), /there is no such program in PATH/);
   await assert.rejects(Turnstile.embedded(), /there is no such program in PATH/);
+});
+
+test("a plain call fails at once if the local node has no program", async (t) => {
+  setVariables(t, { TURNSTILE_BIN: "no-such-turnstile", TURNSTILE_NODES: "local" });
+  t.after(close);
+  const call = throttle(connection(1, 1), () => "sent", { signal: AbortSignal.timeout(10_000) });
+  await assert.rejects(call, /there is no such program in PATH/);
 });

@@ -16,7 +16,7 @@ from pathlib import Path
 
 import harness
 import pytest
-from harness import IS_LONG, ROOT
+from harness import IS_LONG, PATIENCE, ROOT
 
 from first_programs import LOCAL_NODE, check_program, first_program
 from projects import PNPM, install_tool
@@ -114,7 +114,12 @@ class User:
     def follow_advice(self, program, environment):
         """Runs a program that lacks `turnstile`, does what its error says, and runs it again."""
         failed = subprocess.run(
-            program, cwd=self.project, env=environment | LOCAL_NODE, capture_output=True, text=True
+            program,
+            cwd=self.project,
+            env=environment | LOCAL_NODE,
+            capture_output=True,
+            text=True,
+            timeout=PATIENCE,
         )
         advice = re.search(r"`(cargo install .*?)`", failed.stderr)
         assert advice is not None, failed.stderr

@@ -5,7 +5,9 @@ import { ClosedError } from "../errors.js";
 import type { Hold } from "../hold.js";
 import type { Permit } from "../permit.js";
 import type { ConnectionKey, ParsedRequest } from "../arguments/request.js";
+import { findBinary } from "../started/binary.js";
 import { embeddedClient, followers } from "../started/embedded_nodes.js";
+import { isStartedHere } from "../started/started_nodes.js";
 import type { NoSlot, Throttler } from "../throttler.js";
 import { Turnstile } from "../turnstile.js";
 
@@ -110,6 +112,10 @@ export class SharedTurnstile extends Turnstile {
     if (this.#closing.signal.aborted) throw new ClosedError();
     const { nodes, prefersEmbedded, installed } = this.#options;
     const preferred = installed() ?? (prefersEmbedded ? embeddedClient() : undefined);
-    return preferred ?? (this.#client ??= new Turnstile({ nodes }));
+    const target = preferred ?? this.#client;
+    if (target !== undefined) return target;
+    // Without the program, calls would wait for a node that never starts.
+    if (nodes.some(isStartedHere)) findBinary();
+    return (this.#client = new Turnstile({ nodes }));
   }
 }
