@@ -15,7 +15,7 @@ prepare() {
 
 part_installs() {
     if is_long; then
-        pytest_in tests/deployment/packages
+        pytest_in tests/deployment/packages -n 2 --dist loadfile
     else
         NPM_CLIENT_IS_BUILT=1 PLACEHOLDER_NOTICES=1 pytest_in tests/deployment/packages \
             test_{lock_files,other_systems,registry_names}.py \

@@ -65,7 +65,8 @@ def test_an_activity_with_one_attempt_does_not_time_out_behind_a_backlog(start):
 @long
 @systems(*TEMPORAL)
 def test_the_first_activities_of_a_worker_keep_their_time_for_long_work(start):
-    compare(start, [[step("crm", 2, 2, seconds=7)]] * 16, timeout=10, heartbeat_timeout=10)
+    # The third call waits for a window and its guard, which are 3 s of the timeout.
+    compare(start, [[step("crm", 2, 2, seconds=6)]] * 16, timeout=10, heartbeat_timeout=10)
 
 
 @systems(*QUEUES, *(pytest.param(it, marks=long) for it in TEMPORAL))
@@ -107,4 +108,5 @@ def test_jobs_that_share_one_concurrency_slot_start_in_their_order(start, waitin
 @long
 @systems(*TEMPORAL, *QUEUES)
 def test_no_concurrency_slot_stays_idle_for_a_deferred_job(start):
-    compare(start, [[step("crm", 2, seconds=3)]] * 12)
+    # A job system can return a job up to a second after its time.
+    compare(start, [[step("crm", 2, seconds=5)]] * 10)

@@ -81,7 +81,6 @@ EXPECTED = [
     ("IANA", "public domain"),
     ("tokio", "Tokio Contributors"),
     ("moka", ": NOTICE"),
-    ("granit-parser", ": .licenses/ChenYuheng-MIT"),
     ("ring", "The fiat-crypto Authors"),
     ("ring", "The OpenSSL Project Authors"),
     ("tonic-types", "Google LLC"),
