@@ -76,6 +76,10 @@ def test_each_package_has_a_checksum(packages: Path) -> None:
 if sys.platform == "linux":
 
     @pytest.mark.long
+    def test_the_program_has_no_symbols(release_program: Path, tmp_path: Path) -> None:
+        assert ".symtab" not in run(["readelf", "--sections", release_program], tmp_path)
+
+    @pytest.mark.long
     def test_the_packages_of_the_static_program_ask_for_no_c_library(packages: Path) -> None:
         (wheel,), (debian,) = packages.glob("*.whl"), packages.glob("*.deb")
         assert "-manylinux_2_17_" in wheel.name

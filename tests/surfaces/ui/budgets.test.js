@@ -83,7 +83,9 @@ test("a limit shows what it has ignored, and is not full after free calls", asyn
   const page = await open(connectionUrl(node, ACME));
   const limits = page.getByRole("region", { name: "Limits" });
   await assertShows(limits, "Ignored", "a budget of 3, because it is not the stated count");
-  await observe(node, await acquire(node, { ...ACME, cost: 9 }), { limit: 10, remaining: 8 });
+  // Calls count as free only once the platform has shown that its remainder does not lag.
+  await observe(node, await acquire(node, ACME), { limit: 10, remaining: 8 });
+  await observe(node, await acquire(node, { ...ACME, cost: 8 }), { limit: 10, remaining: 8 });
   await assertShows(limits, "Left 8");
   assert.equal(await limits.locator(".badge").count(), 0);
   await assertFits(page);
@@ -100,8 +102,10 @@ test("lists, scopes and causes measure a limit by its count in force", async (t,
   const capped = { ...FOLLOWING, follow: { upTo: 20 } };
   await use("raised", [FOLLOWING, daily], 10, { limit: 1000, remaining: 990 });
   await use("shared", [FOLLOWING, daily], 5, { limit: 1000, remaining: 300 });
-  // After its reset, a platform counts fewer of our calls than the limit does.
-  const request = await use("capped", [capped], 10, { limit: 1000, remaining: 996 });
+  // After free calls, a platform counts fewer of our calls than the limit does.
+  await use("capped", [capped], 4, { limit: 1000, remaining: 996 });
+  const free = await use("capped", [capped], 6, { limit: 1000, remaining: 996 });
+  const request = { ...free, cost: 10 };
   const page = await open(`${node.url}/ui#/connections`);
   await page.getByRole("searchbox").fill("github");
   await page.getByLabel("Sort by").selectOption("Fullest limit");
@@ -134,7 +138,7 @@ test("lists, scopes and causes measure a limit by its count in force", async (t,
     "1 of 60 per 1 h",
     "full: 0 left, others used at least 59",
   );
-  await assertShows(rows(page, "Waiting requests"), "user/ada", "room for the limit of 60 per 1 h");
+  await assertShows(rows(page, "Waiting requests"), "user/ada", "the limit of 60 per 3600s");
   await assertFits(page);
 });
 
