@@ -5,9 +5,16 @@ SHORT_PARTS="units simulator"
 LONG_PARTS="units instructions simulator"
 BUDGET=10
 
+# With several codegen units, renaming a module changes what is inlined, and the counts of
+# instructions by a sixth.
+readonly INSTRUCTIONS=(
+    --config profile.dev.package.turnstile-engine.codegen-units=1 --test instructions
+)
+
 prepare() {
     "$CARGO" build --lib --tests
     optimised build --test engine
+    if is_long; then optimised build "${INSTRUCTIONS[@]}"; fi
 }
 
 part_units() {
@@ -19,10 +26,7 @@ part_simulator() {
 }
 
 part_instructions() {
-    # With several codegen units, renaming a module changes what is inlined, and the counts by a
-    # sixth.
-    optimised test --quiet --config profile.dev.package.turnstile-engine.codegen-units=1 \
-        --test instructions
+    optimised test --quiet "${INSTRUCTIONS[@]}"
 }
 
 round() {

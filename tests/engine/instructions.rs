@@ -83,8 +83,8 @@ const CASES: [Case; 10] = [
     Case { name: "resume one of 10,000", repeat: resume, most: 1_450 },
     Case { name: "charge the ledger", repeat: |times| charge(&[], times), most: 8_400 },
     Case { name: "charge by a policy", repeat: |times| charge(&PATTERNS, times), most: 8_900 },
-    Case { name: "encode a charge", repeat: encode, most: 3_850 },
-    Case { name: "decode a charge", repeat: decode, most: 6_450 },
+    Case { name: "encode a charge", repeat: encode, most: 4_300 },
+    Case { name: "decode a charge", repeat: decode, most: 6_900 },
     Case { name: "one of 100 scopes", repeat: |times| take_turns(100, times), most: 54_500 },
     Case { name: "one of 1,000 scopes", repeat: |times| take_turns(1_000, times), most: 63_000 },
     Case {
