@@ -59,7 +59,7 @@ part_minimal_client() {
 }
 
 part_doc_comments() {
-    "$CARGO" test --quiet --doc
+    "$CARGO" test --quiet --doc --no-fail-fast
 }
 
 round() {

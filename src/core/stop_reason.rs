@@ -12,7 +12,7 @@ use crate::engine::accounting::ledger::UnknownLevel;
 ///
 /// ```no_run
 /// # use turnstile_core as turnstile;
-/// # async fn example(node: turnstile::Node) {
+/// # async fn example(node: turnstile::node::RunningNode) {
 /// use turnstile::StopReason;
 ///
 /// match node.stopped().await {

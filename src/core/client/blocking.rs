@@ -18,16 +18,13 @@ use crate::engine::model::invalid::InvalidInput;
 /// ```
 /// # use turnstile_core as turnstile;
 /// # use std::time::Duration;
-/// # use turnstile::{Connection, Node, NodeConfig, RateLimit};
-/// # fn main() -> Result<(), Box<dyn std::error::Error>> {
-/// let runtime = tokio::runtime::Runtime::new()?;
-/// let node = runtime.block_on(Node::start(NodeConfig::in_memory()))?;
-/// let blocking = node.throttler().blocking();
+/// # use turnstile::{Connection, RateLimit, Throttler};
+/// # fn example(throttler: Throttler) -> Result<(), Box<dyn std::error::Error>> {
+/// let blocking = throttler.blocking();
 /// let slack = Connection::new("slack", "acme", RateLimit::new(5, Duration::from_secs(1))?)?;
 /// let answer =
 ///     std::thread::spawn(move || blocking.throttle(&slack, || "posted")).join().unwrap()?;
 /// assert_eq!(answer, "posted");
-/// # runtime.block_on(node.shutdown());
 /// # Ok(())
 /// # }
 /// ```

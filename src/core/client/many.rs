@@ -71,18 +71,14 @@ impl<'a> Request<'a> {
     /// ```
     /// # use turnstile_core as turnstile;
     /// # use std::time::Duration;
-    /// # use turnstile::{Connection, Node, NodeConfig, RateLimit};
-    /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    /// # let node = Node::start(NodeConfig::in_memory()).await?;
-    /// # let throttler = node.throttler();
+    /// # use turnstile::{Connection, RateLimit, Throttler};
+    /// # async fn example(throttler: Throttler) -> Result<(), Box<dyn std::error::Error>> {
     /// let slack = Connection::new("slack", "acme", RateLimit::new(100, Duration::from_secs(1))?)?;
     /// let mut permits = throttler.request(&slack).acquire_many(3);
     /// while let Some(permit) = permits.next().await {
     ///     let _permit = permit?;
     ///     // … one call …
     /// }
-    /// # node.shutdown().await;
     /// # Ok(())
     /// # }
     /// ```

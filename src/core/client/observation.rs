@@ -107,18 +107,14 @@ impl Permit {
     ///
     /// ```
     /// # use turnstile_core as turnstile;
-    /// # use turnstile::{Connection, Node, NodeConfig, Observation};
-    /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    /// # let node = Node::start(NodeConfig::in_memory()).await?;
-    /// # let throttler = node.throttler();
+    /// # use turnstile::{Connection, Observation, Throttler};
+    /// # async fn example(throttler: Throttler) -> Result<(), Box<dyn std::error::Error>> {
     /// let org = Connection::new("salesforce", "acme", "15000/24h:follow".parse()?)?;
     /// let permit = throttler.acquire(&org).await?;
     /// // … the call …
     /// let headers = [("Sforce-Limit-Info", "api-usage=18/100000")];
     /// permit.observe(Observation::of_response(200, headers));
     /// permit.done();
-    /// # node.shutdown().await;
     /// # Ok(())
     /// # }
     /// ```

@@ -148,11 +148,8 @@ impl Permit {
     /// ```
     /// # use turnstile_core as turnstile;
     /// # use std::time::Duration;
-    /// # use turnstile::{Connection, Node, NodeConfig, RateLimit};
-    /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    /// # let node = Node::start(NodeConfig::in_memory()).await?;
-    /// # let throttler = node.throttler();
+    /// # use turnstile::{Connection, RateLimit, Throttler};
+    /// # async fn example(throttler: Throttler) -> Result<(), Box<dyn std::error::Error>> {
     /// let limit = RateLimit::new(1, Duration::from_secs(3600))?;
     /// let hourly = Connection::new("slack", "acme", limit)?;
     /// let permit = throttler.acquire(&hourly).await?;
@@ -160,7 +157,6 @@ impl Permit {
     /// // This waits until the ledger has the slot back, not for an hour.
     /// let again = throttler.acquire(&hourly).await?;
     /// again.done();
-    /// # node.shutdown().await;
     /// # Ok(())
     /// # }
     /// ```

@@ -51,11 +51,8 @@ impl Permit {
     /// ```
     /// # use turnstile_core as turnstile;
     /// # use std::time::Duration;
-    /// # use turnstile::{Connection, Dimension, Node, NodeConfig, RateLimit};
-    /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    /// # let node = Node::start(NodeConfig::in_memory()).await?;
-    /// # let throttler = node.throttler();
+    /// # use turnstile::{Connection, Dimension, RateLimit, Throttler};
+    /// # async fn example(throttler: Throttler) -> Result<(), Box<dyn std::error::Error>> {
     /// let minute = Duration::from_secs(60);
     /// let model = Connection::new("openai", "acme/gpt", RateLimit::new(500, minute)?)?
     ///     .and_limit(RateLimit::new(30_000, minute)?.counting(Dimension::Tokens))?;
@@ -64,7 +61,6 @@ impl Permit {
     /// // … the call …
     /// let reconciled = permit.reconcile(2_150).await?;
     /// assert_eq!(reconciled.refunded.tokens, 850);
-    /// # node.shutdown().await;
     /// # Ok(())
     /// # }
     /// ```

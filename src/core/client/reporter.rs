@@ -74,11 +74,8 @@ impl Request<'_> {
     /// ```
     /// # use turnstile_core as turnstile;
     /// # use std::time::Duration;
-    /// # use turnstile::{Connection, Dimension, Node, NodeConfig, RateLimit};
-    /// # #[tokio::main(flavor = "current_thread")]
-    /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    /// # let node = Node::start(NodeConfig::in_memory()).await?;
-    /// # let throttler = node.throttler();
+    /// # use turnstile::{Connection, Dimension, RateLimit, Throttler};
+    /// # async fn example(throttler: Throttler) -> Result<(), Box<dyn std::error::Error>> {
     /// let limit = RateLimit::new(30_000, Duration::from_secs(60))?.counting(Dimension::Tokens);
     /// let model = Connection::new("openai", "acme/gpt", limit)?;
     /// let request = throttler.request(&model).tokens(3_000);
@@ -89,7 +86,6 @@ impl Request<'_> {
     ///         "the answer"
     ///     })
     ///     .await?;
-    /// # node.shutdown().await;
     /// # Ok(())
     /// # }
     /// ```

@@ -43,9 +43,10 @@ impl<'a> LocalPermit<'a> {
     ///     .and_limit(RateLimit::new(30_000, minute).unwrap().counting(Dimension::Tokens))
     ///     .unwrap();
     /// let permit = limiter.acquire_cost(Cost::ONE.with_tokens(30_000)).unwrap();
-    /// assert!(limiter.try_acquire(1).is_err(), "all tokens are charged");
+    /// let next = Cost::ONE.with_tokens(3_000);
+    /// assert!(limiter.try_acquire_cost(next).is_err(), "all tokens are charged");
     /// permit.reconcile(2_150);
-    /// assert!(limiter.try_acquire(1).is_ok());
+    /// assert!(limiter.try_acquire_cost(next).is_ok());
     /// ```
     pub fn reconcile(self, tokens: u32) {
         let actual = self.cost.with(Dimension::Tokens, tokens.into());
