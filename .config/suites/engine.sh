@@ -3,7 +3,7 @@
 
 SHORT_PARTS="units simulator"
 LONG_PARTS="units instructions simulator"
-BUDGET=10
+BUDGET=7
 
 # With several codegen units, renaming a module changes what is inlined, and the counts of
 # instructions by a sixth.

@@ -3,7 +3,7 @@
 
 SHORT_PARTS=small
 LONG_PARTS=all
-BUDGET=6
+BUDGET=4
 
 prepare() {
     optimised build --test models

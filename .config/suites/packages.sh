@@ -3,7 +3,7 @@
 
 SHORT_PARTS="installs frameworks web_ui"
 LONG_PARTS="installs frameworks web_ui versions minimal_client doc_comments"
-BUDGET=20
+BUDGET=26
 
 prepare() {
     need_binary

@@ -3,7 +3,7 @@
 
 SHORT_PARTS="direct sdks"
 LONG_PARTS="direct sdks workers memory"
-BUDGET=14
+BUDGET=13
 
 prepare() {
     need_examples late_worker
